@@ -98,7 +98,7 @@ class ExplainedViolation:
     def counterexample(self) -> Counterexample | None:
         """The values for which the claim of a node's author is false; None if it is no claim."""
         code, is_invariant = self._rerun.scenario.code, self._name == "invariant"
-        if self._verdict.kind != "false-claim":
+        if self._verdict.kind not in ("false-claim", "relapse"):
             return None
         assert code is not None
         claims = code.invariants if is_invariant else code.eventualities
@@ -164,7 +164,7 @@ class ExplainedViolation:
         if self._transaction:
             return self._operation()
         if found := self.counterexample:
-            is_stuck = self._name == "eventually"
+            is_stuck = self._name == "eventually" and verdict.kind != "relapse"
             steps = claim_steps(rerun, found, self.causes.roots, self._incidents, is_stuck)
             return _Subject(steps, ends=found.held())
         if verdict.kind == "exception":

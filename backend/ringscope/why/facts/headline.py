@@ -241,7 +241,8 @@ class Headline(NamedTuple):
         if fact.how == "removed-alive" and (removal := self._detection(is_wrong=True)):
             return removal
         if fact.claim:
-            became = "became false" if fact.name == "invariant" else "never came true"
+            became = "became false" if fact.name == "invariant" else "did not come true in time"
+            became = "did not stay true" if fact.how == "relapse" else became
             return f"“{fact.claim.removesuffix('.')}” {became}"
         if fact.how == "exception":
             return f"the code of peer {fact.peers[0]} raised an exception in {fact.place}"

@@ -3,6 +3,9 @@
 A claim is any code, so it is observed: it gets stand-ins that record what it reads.  Then peers,
 and keys of dicts and sets, are hidden from it as long as it stays false.  Hiding can also make a
 claim false, as one that counts a majority; so it has to stay true for the tick before, too.
+
+A liveness condition may never have been true.  Then we look for the largest group of peers for
+which it is true, and blame the others.
 """
 
 from collections import defaultdict
@@ -109,7 +112,10 @@ def find_counterexample(rerun: Rerun, claim: Claim, tick: int, was_true: bool) -
         if was_true and tick > 0:
             before = _Scene(claim, _cluster_after(rerun, tick - 1), tick - 1, was_true)
             peers, kept = _narrow(before, after, error)
-        after.refute(peers, kept)
+        elif not was_true:
+            peers = _find_unsatisfied(after)
+        # What a liveness condition reads of all peers is shown, since it may compare them.
+        after.refute(peers if was_true else [*after.nodes], kept)
         names = [name for name in after.read if name != "id"]
         names = [name for name in names if not name.startswith("_")] or names
     view = _View(names, kept, [after.nodes[peer] for peer in peers])
@@ -183,6 +189,31 @@ def _narrow(before: _Scene, after: _Scene, error: str) -> tuple[list[int], _Kept
     if not 0 < len(keys) <= _MAX_TRIED or shows(peers, ()):
         return peers, None
     return peers, {*fewest(lambda some: shows(peers, {*some}), keys)} or None
+
+
+def _find_unsatisfied(scene: _Scene) -> list[int]:
+    """Return the peers for which a liveness condition is false; all peers if that cannot be told.
+
+    Take "every peer has had its turn".  It is true for each peer that has finished, and for these
+    together.  Adding a peer that still waits makes it false.  A condition such as "there is a
+    leader" is true for no peer, and "there is one leader" is false for two leaders together.
+    """
+    everyone = [*scene.nodes]
+    if len(everyone) > _MAX_TRIED:
+        return everyone
+    running, crashed = [one for one in everyone if one > 0], [one for one in everyone if one < 0]
+
+    def is_true_for(peers: Sequence[int]) -> bool:
+        return scene.refute([*peers, *crashed], None) is None
+
+    satisfied = [peer for peer in running if is_true_for([peer])]
+    if not (satisfied and is_true_for(satisfied)):
+        return everyone
+    unsatisfied: list[int] = []
+    for peer in [peer for peer in running if peer not in satisfied]:
+        # In "all follow one leader", a follower is right only together with its leader.
+        (satisfied if is_true_for([*satisfied, peer]) else unsatisfied).append(peer)
+    return [*unsatisfied, *crashed]
 
 
 def _keys(value: object, depth: int = _DEPTH) -> Iterator[object]:

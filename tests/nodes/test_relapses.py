@@ -1,0 +1,265 @@
+"""What has become true has to stay true: liveness conditions, member lists and copies."""
+
+import pytest
+from click.testing import CliRunner
+
+import ringscope as rs
+from ringscope.cli import main
+from ringscope.nodes.loading.code import from_source
+from ringscope.scenario.with_node import scenario_of
+from ringscope.simulation.inputs import RunInputs
+from ringscope.why.queries import WhyProperty
+
+
+def verdict_of(name, node, *lines, ticks=200, rules=11, peers=3):
+    settings = f"MAX_NNB: {peers}\nTICKS: {ticks}\nSTARTS_PER_TICK: {peers}\nRULES: {rules}\n"
+    scenario = rs.load(settings + "".join(f"AT {line}\n" for line in lines), node=node)
+    [verdict] = [verdict for verdict in rs.judge_run(scenario) if verdict.name == name]
+    return verdict
+
+
+# --- the forms of a liveness condition ---
+
+LAMP = '''
+import ringscope as rs
+
+SCENARIO = "MAX_NNB: 3\\nTICKS: 200\\nSTARTS_PER_TICK: 3"
+
+class Lamp(rs.Node):
+    {declared}
+
+    def tick(self):
+        self.send(self.peers, "hello")
+        self.is_on = {is_on}
+
+    def on_hello(self, sender):
+        pass
+
+    @staticmethod
+    def {form}(nodes):
+        """All lamps are on."""
+        return all(node.is_on for node in nodes)
+'''
+FLICKERS, LATE, GOES_OUT = "self.now % 30 != 10", "self.now >= 60", "self.now < 100"
+
+
+def lamp_source(form, is_on, declared="pass"):
+    return LAMP.format(form=form, is_on=is_on, declared=declared)
+
+
+def lamp(form, is_on, declared="pass"):
+    return from_source("lamp", lamp_source(form, is_on, declared))
+
+
+@pytest.mark.parametrize(
+    ("form", "is_on", "standing", "violated_at"),
+    [
+        ("eventually_always", "self.now >= 49", "holds", None),
+        ("eventually_always", "self.now != 49", "holds", None),
+        ("eventually_always", "self.now != 50", "violated", 50),
+        ("eventually_always_lit", FLICKERS, "violated", 70),
+        ("eventually_always", LATE, "violated", 50),
+        ("always_eventually", FLICKERS, "holds", None),
+        ("always_eventually_lit", "self.now % 30 == 10", "holds", None),
+        ("always_eventually", "self.now % 60 == 10", "violated", 61),
+        ("always_eventually", GOES_OUT, "violated", 150),
+        ("eventually", FLICKERS, "holds", None),
+        ("eventually", LATE, "holds", 50),
+        ("eventually", GOES_OUT, "violated", 150),
+    ],
+)
+def test_form_of_a_condition_decides_whether_it_may_be_false_again(
+    form, is_on, standing, violated_at
+):
+    verdict = verdict_of("eventually", lamp(form, is_on))
+    assert (verdict.standing, verdict.violated_at) == (standing, violated_at)
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        ["95 PAUSE 1 UNTIL 97"],
+        ["95 FAIL 1", "96 RESTART 1"],
+        ["5 DUPLICATE MESSAGES hello AFTER 40 UNTIL 20"],
+    ],
+)
+def test_fault_gives_a_condition_that_has_to_stay_true_new_time(lines):
+    assert verdict_of("eventually", lamp("eventually_always", "self.now != 100"), *lines).passed
+
+
+@pytest.mark.parametrize(("rules", "standing"), [(10, "holds"), (11, "violated")])
+def test_missed_recovers_within_stays_a_violation_from_rules_11(rules, standing):
+    node = lamp("eventually", LATE, "recovers_within = 20")
+    assert verdict_of("eventually", node, rules=rules).standing == standing
+
+
+@pytest.mark.parametrize(("is_on", "warns"), [(FLICKERS, True), ("self.now != 30", False)])
+def test_run_warns_about_a_plain_condition_that_relapses(tmp_path, monkeypatch, is_on, warns):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "lamp.py").write_text(lamp_source("eventually", is_on))
+    result = CliRunner().invoke(main, "run lamp.py")
+    warning = "Warning: “All lamps are on” became false again at tick 70, without a fault"
+    assert (result.exit_code, warning in result.stderr) == (0, warns)
+
+
+def test_helper_with_a_new_prefix_stays_a_helper_and_gets_a_note():
+    source = lamp_source("eventually_always", "self.eventually_always([])")
+    code = from_source("lamp", source)
+    assert (code.eventualities, code.flawed_claims) == ([], {})
+    assert "eventually_always is not checked, because other code" in code.notes[0]
+
+
+def why_eventually(form, is_on):
+    scenario = scenario_of(lamp(form, is_on))
+    return WhyProperty("eventually").answer(RunInputs.of(scenario).rerun())
+
+
+def test_why_marks_the_peers_for_which_a_condition_is_false():
+    text = str(why_eventually("eventually_always", "self.id == 1"))
+    assert "Peers 2 and 3 have is_on = False" in text
+    assert "Peer 1" not in text
+
+
+def test_why_calls_a_relapse_a_relapse():
+    assert "did not stay true" in why_eventually("eventually_always", FLICKERS).headline
+
+
+# --- member lists ---
+
+
+class Detector(rs.Node):
+    TIMEOUT = 20
+
+    def start(self):
+        self.members = {self.id: self.now}
+
+    def tick(self):
+        self.send(self.peers, "beat")
+        self.members = {p: t for p, t in self.members.items() if self.now - t < self.TIMEOUT}
+
+    def on_beat(self, sender):
+        self.members[sender] = self.now
+
+
+class Ghost(Detector):
+    def tick(self):
+        if self.now == 160:
+            self.members[3] = self.now
+        super().tick()
+
+
+class Patient(Detector):
+    def tick(self):
+        self.send(self.peers, "beat")
+        self.members = {p: t for p, t in self.members.items() if self.now - t < 90 + self.id}
+
+
+class NeverRemoves(Detector):
+    TIMEOUT = 1000
+
+
+@pytest.mark.parametrize(("rules", "violated_at"), [(10, None), (11, 160)])
+def test_crashed_peer_that_is_listed_again_violates_completeness_from_rules_11(rules, violated_at):
+    verdict = verdict_of("completeness", Ghost, "50 FAIL 3", rules=rules)
+    assert (verdict.violated_at, verdict.kept) == (violated_at, violated_at is None)
+
+
+@pytest.mark.parametrize("name", ["completeness", "agreement"])
+def test_detector_that_is_only_slow_has_no_relapse(name):
+    assert verdict_of(name, Patient, "50 FAIL 3").passed
+
+
+@pytest.mark.parametrize(
+    ("node", "lines", "standing"),
+    [
+        (Detector, ["10 PARTITION 1 | 2,3"], "open"),
+        (Detector, ["10 PAUSE 3"], "open"),
+        (NeverRemoves, ["0 DROP 0.05", "20 FAIL 3"], "violated"),
+        (NeverRemoves, ["0 DELAY 1-2", "20 FAIL 3"], "violated"),
+    ],
+)
+def test_lists_are_due_under_loss_and_delay_but_not_across_a_cut(node, lines, standing):
+    assert verdict_of("completeness", node, *lines).standing == standing
+
+
+# --- copies ---
+
+
+class Spreads(rs.Node):
+    properties = ("convergence", "durability")
+
+    def start(self):
+        self.data = self.store
+
+    def update(self, client, key, value):
+        self.send(self.peers, "copy", key=key, value=value)
+        self.data[key] = value
+        self.reply(client)
+
+    def read(self, client, key):
+        self.reply(client, self.data.get(key))
+
+    def on_copy(self, sender, key, value):
+        self.data[key] = value
+
+
+class Swings(Spreads):
+    def tick(self):
+        if self.id == 2 and self.now in (150, 151):
+            self.store["tea"] = "old" if self.now == 150 else "new"
+
+
+class Ages(Spreads):
+    def tick(self):
+        if self.now == 150 + self.id:
+            self.store["tea"] = "stale"
+
+
+WRITES = "10 UPDATE tea old VIA 1", "20 UPDATE tea new VIA 1"
+READS = [f"150 READ tea VIA {peer}" for peer in (1, 2, 3)]
+
+
+@pytest.mark.parametrize(
+    ("node", "rules", "standing"),
+    [(Swings, 11, "violated"), (Swings, 10, "holds"), (Ages, 11, "holds")],
+)
+def test_copies_may_change_to_a_new_value_but_not_back_to_an_old_one(node, rules, standing):
+    assert verdict_of("convergence", node, *WRITES, rules=rules).standing == standing
+
+
+class Expires(Spreads):
+    def on_copy(self, sender, key, value):
+        self.store[key] = value
+        self.after(60 + self.id, self.store_expired, key)
+
+    def store_expired(self, key):
+        del self.store[key]
+
+
+def test_copies_may_expire_after_each_write():
+    writes = "10 UPDATE tea old VIA 1", "100 UPDATE tea new VIA 1"
+    assert verdict_of("convergence", Expires, *writes).violated_at is None
+
+
+class Private(Spreads):
+    def start(self):
+        self.data = {}
+
+
+@pytest.mark.parametrize("node", [Spreads, Private])
+@pytest.mark.parametrize(
+    ("name", "faults", "standing"),
+    [
+        ("convergence", [], "holds"),
+        ("convergence", ["15 CUT FROM 1 TO 2 UNTIL 25"], "violated"),
+        ("durability", ["15 CUT FROM 1 TO 2 UNTIL 25"], "holds"),
+        ("durability", ["15 CUT FROM 1 TO 2,3 UNTIL 25", "30 FAIL 1", "31 RESTART 1"], "violated"),
+    ],
+)
+def test_verdict_is_the_same_with_and_without_store(node, name, faults, standing):
+    assert verdict_of(name, node, *WRITES, *faults, *READS).standing == standing
+
+
+def test_write_outside_the_store_is_not_lost_until_every_peer_lacks_it():
+    faults = "15 CUT FROM 1 TO 2,3 UNTIL 25", "30 FAIL 1", "31 RESTART 1"
+    assert verdict_of("durability", Private, *WRITES, *faults, *READS[:2]).is_unchecked
