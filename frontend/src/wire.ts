@@ -67,7 +67,7 @@ export type Lane = "failure" | "detection" | "operation" | "unserved" | "network
 
 export type MarkKind = "" | "crashed" | "restarted" | "restarted-with-disk" | "joined" | "leaving" | "forgotten" | "suspected" | "wrongly-suspected" | "removed" | "wrongly-removed" | "fault-began" | "fault-ended" | "started" | "failure" | "timeout" | "lost" | "rejected" | "exception" | "role" | "said" | "said-no-more" | "wait" | "violated" | "never-struck" | "outside";
 
-export type VerdictKind = "" | "outside" | "unchecked" | "misplaced" | "missing-write" | "lost-write" | "wrong-answer" | "too-hard" | "workload-error" | "unlisted" | "still-listed" | "no-group" | "outsider" | "different-lists" | "removed-alive" | "timeout" | "never-answered" | "waiting-client" | "wait" | "exception" | "false-claim" | "copies-differ";
+export type VerdictKind = "" | "outside" | "unchecked" | "misplaced" | "missing-write" | "lost-write" | "wrong-answer" | "too-hard" | "workload-error" | "unlisted" | "still-listed" | "no-group" | "outsider" | "different-lists" | "removed-alive" | "timeout" | "never-answered" | "waiting-client" | "wait" | "exception" | "false-claim" | "relapse" | "copies-differ";
 
 export type PropertyStatus = "holds" | "open" | "violated";
 
@@ -488,10 +488,11 @@ export interface LogLines {
  *
  * `tried`: schedules so far; `broke`: those that violated a guarantee; `seconds`: how long it has
  * taken; `shrinking`: one of them is being made smaller, and has `lines` left. `error`: why it
- * `failed` or was ended. `coverage`: what the schedules have reached, in sentences.
+ * `failed` or was ended. `coverage`: what the schedules have reached and checked, in sentences.
  * `assumptions`: those that its node declares. `code`: what they have reached of the code of the
  * `node`, which is named as in `NODE`. `smallest`: the run that is `shrinking`, as it is now; if
- * the search is cancelled, that is the last of its `findings`.
+ * the search is cancelled, that is the last of its `findings`. `lacking`: the properties that no
+ * schedule has checked so far, and without which the search does not pass.
  */
 export interface Hunt {
   job: string;
@@ -509,6 +510,7 @@ export interface Hunt {
   node: string | null;
   code: CodeCoverage;
   smallest: Finding | null;
+  lacking: readonly string[];
 }
 
 /** `examples`: commands by purpose, in which `$api` stands for the address of this list. */

@@ -162,10 +162,10 @@ def test_the_names_to_allow_may_have_blanks_between_them():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["loss", "duplication", "reordering"])
-def test_a_finding_leads_to_the_declaration_and_one_option_drops_it(name):
+def test_a_finding_names_the_fault_that_it_needs_and_allow_drops_an_assumption(name):
     [found] = rs.hunt(assuming(replace(RELIABLE, **{name: True})), schedules=40)
     assert found.needs[0] == name
-    assert f"{name}=False" in found.advice[1]
+    assert found.advice[0].startswith("This run needs")
     [lesson] = rs.hunt(assuming(RELIABLE), allow=name, schedules=40)
     assert lesson.needs[0] == name
     assert not verdicts(rs.load(lesson.conf))["invariant"].kept

@@ -98,7 +98,7 @@ def test_a_search_says_how_many_runs_it_has_excused_and_why():
     assert 0 < coverage.excused <= 4
     assert coverage.excuses == {"lost-replicas": coverage.excused}
     assert EXCUSES["lost-replicas"].reason in coverage.caveat
-    assert coverage.caveat in coverage.lines
+    assert EXCUSES["lost-replicas"].reason in str(coverage)
 
 
 # Among four peers, tea is on 2, 3 and 4, and coffee on 1, 2 and 4.
@@ -111,8 +111,7 @@ DOWN = f"{FOUR}; AT 40 FAIL 2; AT 40 FAIL 3; AT 40 FAIL 4"
 BACK = f"{DOWN}; AT 45 RESTART 2 KEEP; AT 45 RESTART 3 KEEP; AT 45 RESTART 4 KEEP"
 OUTAGE = f"{DOWN}; AT 41 FAIL 1"
 REWRITTEN = f"{DOWN}; AT 45 RESTART 2; AT 45 RESTART 3; AT 45 RESTART 4; AT 150 CREATE tea b"
-OLDER = f"{FOUR}; AT 30 CUT FROM 1 TO 4 UNTIL 60; AT 30 UPDATE tea b VIA 1"
-OLDER += "; AT 35 FAIL 2; AT 35 FAIL 3"
+ERASED = f"{FOUR}; AT 30 FAIL 2; AT 31 RESTART 2; AT 35 FAIL 3; AT 40 RESTART 3"
 LEAVING = "MAX_NNB: 2; AT 20 CREATE tea a; AT 40 LEAVE 1"
 CUT, PAUSE = f"{SIX}; AT 30 CUT BETWEEN 1 AND 6", f"{SIX}; AT 30 PAUSE 6"
 LOSS = f"{FOUR}; AT 50 DROP 0.1 UNTIL 60; AT 55 UPDATE tea b; AT 70 UPDATE coffee b"
@@ -214,7 +213,8 @@ BORDERS = [
     ("lost-holders", DOWN, wrong("tea", 90), DOWN, wrong("coffee", 90)),
     ("lost-holders", REWRITTEN, wrong("tea", 149), REWRITTEN, wrong("tea", 170)),
     ("lost-holders", OUTAGE, wrong("coffee", 90), OUTAGE, wrong("milk", 90)),
-    ("lost-newest", OLDER, wrong("tea", 40), OLDER, wrong("coffee", 40)),
+    ("lost-newest", ERASED, wrong("tea", 40), ERASED, wrong("tea", 39)),
+    ("lost-newest", ERASED, wrong("tea", 50), f"{ERASED} KEEP", wrong("tea", 50)),
     ("active-fault", CUT, unlisted(1, 6), f"{CUT} UNTIL 200", unlisted(1, 6)),
     ("active-fault", CUT, unlisted(2, 6), CUT, unlisted(2, 3)),
     ("active-fault", CUT, about("replicas", "coffee"), CUT, about("replicas", "tea")),

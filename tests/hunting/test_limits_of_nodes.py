@@ -116,12 +116,12 @@ class Register(rs.Node):
 """
     found = hunt(plan(source), schedules=8)
     assert ([*found], found.coverage.unjudged) == ([], 0)
-    assert "is open" not in str(found.coverage)
+    assert "too many operations" not in str(found.coverage)
     monkeypatch.setattr(Linearizable, "end", Mock(side_effect=TooHardError))
     monkeypatch.chdir(tmp_path)
     (tmp_path / "hard.py").write_text(source)
     said = CliRunner().invoke(main, "hunt hard.py --schedules 8 --jobs 1").output
-    assert "In 8 of 8 schedules, consistency is open" in said
+    assert "consistency: checked in 0 of 8 schedules; in 8, too many operations were" in said
 
 
 @pytest.mark.slow

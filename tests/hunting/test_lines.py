@@ -75,7 +75,7 @@ def hunt(file, *options):
 
 @pytest.mark.slow
 def test_the_shell_names_each_gap_in_a_line(echo):
-    assert hunt(echo).stdout.splitlines()[-6:-1] == [
+    assert hunt(echo).stdout.splitlines()[-7:-2] == [
         "Lines reached: 7 of 9. Conditions both true and false: 3 of 6.",
         "  echo.py:11-12 in on_ping, never reached: self.lost = sender",
         "  echo.py:10 in on_ping, always false: sender > 99",

@@ -44,23 +44,25 @@ class Unlucky(Letters):
         self.sent += self.now == 12 and self.random.randrange(20) == 0
 
 
+NEEDS_LOSS = "This run needs a lost message, which the assumptions of Letters allow."
+
+
 def found_in(base, assumed, **options):
     [finding] = rs.hunt(type(base.__name__, (base,), {"assumes": assumed}), **options)
     return finding
 
 
-def test_a_declaration_is_advised_with_what_was_tried_under_it():
+def test_a_finding_names_its_fault_and_recommends_no_assumption():
     finding = found_in(Letters, replace(RELIABLE, loss=True))
     assert finding.needs == ["loss"]
-    assert "under it, 30 schedules violated nothing" in finding.advice[0]
-    assert finding.advice[1:] == [f"assumes = {RELIABLE!r}"]
+    assert finding.advice == [NEEDS_LOSS]
 
 
-def test_but_not_if_the_same_is_violated_under_it():
+def test_a_finding_says_if_an_assumption_would_not_rule_out_its_violation():
     finding = found_in(Letters, replace(RELIABLE, loss=True, reordering=True), faults="loss")
     [sentences] = finding.advice
     assert finding.needs == []
-    assert "it is not enough to assume loss=False" in sentences
+    assert "It would not help to assume loss=False" in sentences
 
 
 def test_a_bug_that_needs_no_fault_is_shown_without_one():
@@ -79,17 +81,19 @@ def test_a_dropped_assumption_excuses_a_node_only_as_far_as_was_tried():
     assert finding.advice[0].endswith("within its assumptions, so it has a bug.")
 
 
-def test_no_declaration_is_advised_if_no_schedule_under_it_could_be_judged(monkeypatch):
+def test_an_error_in_the_trial_of_an_assumption_does_not_lose_the_finding(monkeypatch):
     def refuse(*_):
         raise rs.ScenarioError("no run is possible")
 
     monkeypatch.setattr(need_trials, "attempt", refuse)
     finding = found_in(Letters, replace(RELIABLE, loss=True))
-    assert finding.advice == ["This run needs a lost message."]
+    assert finding.advice == [NEEDS_LOSS]
 
 
 @pytest.mark.parametrize(("is_fragile", "needs"), [(False, ["peers"]), (True, [])])
-def test_a_larger_group_is_advised_only_if_the_search_finds_nothing_there(is_fragile, needs):
+def test_a_small_group_is_a_need_only_if_the_search_finds_nothing_in_a_larger_one(
+    is_fragile, needs
+):
     class Crowded(rs.Node):
         SCENARIO = "MAX_NNB: 3\nTICKS: 40"
 
@@ -102,7 +106,7 @@ def test_a_larger_group_is_advised_only_if_the_search_finds_nothing_there(is_fra
 
     [finding] = rs.hunt("MAX_NNB: 2\nTICKS: 40", node=Crowded, faults="none")
     assert finding.needs == needs
-    assert finding.advice[0].startswith("This run needs a group of fewer than 3.")
+    assert finding.advice[0].startswith("This run needs a group of fewer than 3,")
 
 
 @pytest.mark.parametrize("needs_loss", [True, False])

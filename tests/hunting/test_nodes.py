@@ -70,11 +70,18 @@ def test_peers_without_lists_are_fixed_and_disks_in_use_are_kept():
 
 
 @pytest.mark.parametrize(
-    ("node", "keep", "counts"),
-    [(Register, "KEEP", False), (Unsaved, "KEEP", True), (Unsaved, "", False)],
+    ("node", "peers", "keep", "counts"),
+    [
+        (Register, [1], "", True),
+        (Register, [1, 2], "", False),
+        (Unsaved, [1, 2], "KEEP", True),
+        (Unsaved, [1], "", True),
+        (Unsaved, [1, 2], "", False),
+    ],
 )
-def test_the_crash_of_all_holders_is_no_excuse_while_disks_survive(node, keep, counts):
-    scenario = rs.load(node, f"AT 20 FAIL 1\nAT 22 RESTART 1 {keep}\nAT 30 READ tea")
+def test_a_lost_write_counts_until_two_peers_have_lost_their_state(node, peers, keep, counts):
+    reboots = "".join(f"AT 20 FAIL {peer}\nAT 22 RESTART {peer} {keep}\n" for peer in peers)
+    scenario = rs.load(node, f"{reboots}AT 30 READ tea")
     assert first_violation(scenario, 1, ["consistency"])
     assert bool(first_violation(scenario, 1)) == counts
 

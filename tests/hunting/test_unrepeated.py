@@ -26,9 +26,9 @@ def judged_by(monkeypatch, judge):
     """Let `judge` decide on each run, by its scenario and whether it is lean."""
     played = attempts.first_violation
 
-    def first_violation(scenario, *arguments, is_lean=False):
+    def first_violation(scenario, *arguments, is_lean=False, on_checked=None):
         played(scenario, *arguments[:3])
-        return judge(scenario, is_lean or arguments[-1] is True)
+        return judge(scenario, is_lean or any(one is True for one in arguments))
 
     monkeypatch.setattr(attempts, "first_violation", first_violation)
 

@@ -65,7 +65,11 @@ def _quiet_scenario() -> "list[Scenario]":
     "--operations", type=click.IntRange(0, 10_000), default=_DEFAULT_OPERATIONS, show_default=True,
     help="Operations added to each schedule.",
 )  # fmt: skip
-@click.option("--promise", metavar="A,B,...", help="Properties that must hold in any case.")
+@click.option(
+    "--promise",
+    metavar="A,B,...",
+    help="Also count exempted violations of these properties.",
+)
 @click.option(
     "--allow", metavar="A,B,...", help="Drop these assumptions of the node, such as loss, or all."
 )
@@ -86,8 +90,8 @@ def _quiet_scenario() -> "list[Scenario]":
 @click.option(
     "--coverage",
     is_flag=True,
-    help="List every line of a node that was never reached, and every condition that never "
-    'changed; with --json in a last object, {"coverage": ...}.',
+    help="List the schedules by class of faults, every line of a node that was never reached, and "
+    'every condition that never changed; with --json in a last object, {"coverage": ...}.',
 )
 @click.option("--json", "as_json", is_flag=True, help="Print each finding as JSON, with a link.")
 @jobs_option
@@ -149,9 +153,11 @@ def hunt(
     played = tried.schedules.total()
     noun = verb(played, "schedule", "schedules")
     click.echo(f"{played:,} {noun} in {tried.seconds:.0f} s", err=as_json)
-    console_on(sys.stderr if as_json else sys.stdout).print(_table(tried))
+    if count or coverage:
+        console_on(sys.stderr if as_json else sys.stdout).print(_table(tried))
     _report_coverage(tried, coverage, as_json)
-    context.exit(Interrupted.exit_code if is_stopped else FAILED if tried.broken else PASSED)
+    has_failed = tried.broken or tried.coverage.lacking
+    context.exit(Interrupted.exit_code if is_stopped else FAILED if has_failed else PASSED)
 
 
 def _plan(
@@ -203,15 +209,22 @@ def _report(finding: "Finding", out: Path, as_json: bool, searched: "RunName") -
 
 
 def _report_coverage(tried: "SearchProgress", is_asked: bool, as_json: bool) -> None:
-    """Print what the search has reached; after a violation only its caveat, unless `is_asked`."""
-    coverage, is_clean = tried.coverage, tried.schedules and not tried.broken
-    text = coverage.describe() if is_asked else str(coverage) if is_clean else coverage.caveat
-    if is_clean and not is_asked and text != coverage.describe():
-        text += "; --coverage lists all"
-    if text:
-        click.echo(text, err=as_json)
+    """Print what the search has checked; without a violation, also what it has reached."""
+    from ringscope.hunting.coverage import SHORT_REPORT_GAPS
+
+    coverage, is_clean = tried.coverage, bool(tried.schedules) and not tried.broken
+    lines = []
+    if is_asked or is_clean:
+        every_gap = [*coverage.code.describe(None)]
+        gaps = every_gap if is_asked else [*coverage.code.describe(SHORT_REPORT_GAPS)]
+        if gaps != every_gap:
+            gaps[-1] += "; --coverage lists all"
+        lines += [*coverage.lines, *gaps]
+    lines += [check.text for check in coverage.checks]
     if is_clean:
-        click.echo(NO_PROOF, err=as_json)
+        lines.append(coverage.lacking_text or NO_PROOF)
+    for line in lines:
+        click.echo(line, err=as_json)
     if is_asked and as_json:
         click.echo(msgspec.json.encode({"coverage": coverage}))
 

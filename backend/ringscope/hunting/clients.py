@@ -26,6 +26,8 @@ _MIXES: Sequence[Sequence[type[ClientOperation]]] = (
 _ATTEMPTS = 12
 #: The most reads that the audit adds in the end.
 _AUDITS = 6
+#: The key of `last_writes` that no other operation has.
+UNUSED_KEY = "last"
 
 
 def _numbers_in(request: Request) -> set[int]:
@@ -321,8 +323,30 @@ class Clients:
         probes: list[ClientOperation] = [*{one.kind: one for one in self._sample(30)}.values()]
         return probes if len(probes) <= self._left else []
 
+    def last_writes(self, most: int) -> list[ClientOperation]:
+        """Return a write to one key through each running peer, to be tried one after the other.
+
+        A new key shows peers that refuse everything, and a used one shows a lock that was never
+        released.  The list is empty unless every peer can be asked, since perhaps only one answers.
+        """
+        dice, peers = self._dice, [*filter(self.can_ask, self._last_peers)]
+        if not 0 < len(peers) <= min(most, self._left):
+            return []
+        is_new = not self._keys or self._is_once or dice.chance(50)
+        key = UNUSED_KEY if is_new else dice.choose(self._keys)
+        kind = Create if is_new else self._writes[0]
+        writes: list[ClientOperation] = []
+        for peer in dice.sample(peers, len(peers)):
+            self._count += 1
+            if self._draws:
+                writes.append(self._draw_write(self._draws, key, peer))
+            else:
+                value = f"{self._prefix}{self._count}" if kind.stores else None
+                writes.append(kind(self._cluster.tick, key, value, peer))
+        return writes
+
     def probe(self, operation: ClientOperation) -> None:
-        """Inject one of the `probes`."""
+        """Inject one of the `probes` or of the `last_writes`."""
         if operation.via and self.can_ask(operation.via):
             self._inject(operation.replace(tick=self._cluster.tick))
 

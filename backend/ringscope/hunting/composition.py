@@ -38,9 +38,13 @@ _WINS = Trigger("wins")
 _STEPS = 9
 
 
-def composed(dice: Dice, triggers: Triggers) -> Tactic:
-    """Return a tactic of two to four phases."""
-    return _Composer(dice, triggers).tactic()
+def composed(dice: Dice, triggers: Triggers, *, always_reboots: bool = False) -> Tactic:
+    """Return a tactic of two to four phases.
+
+    Args:
+        always_reboots: Each phase also reboots the peers that two quorums share.
+    """
+    return _Composer(dice, triggers, always_reboots).tactic()
 
 
 class _Composer:
@@ -49,7 +53,7 @@ class _Composer:
     If each phase drew among all parts, nearly every tactic would have one that spoils the others.
     """
 
-    def __init__(self, dice: Dice, triggers: Triggers) -> None:
+    def __init__(self, dice: Dice, triggers: Triggers, always_reboots: bool) -> None:
         self._dice, self._triggers = dice, triggers
         # Peers that talk without clients may have a leader that the survey has overlooked.
         self._is_led = triggers.is_led or (bool(triggers.idle) and dice.chance(50))
@@ -61,7 +65,7 @@ class _Composer:
         self._other_way = dice.choose((0, 50, 50, 100) if triggers.servers else (0, 0, 0, 50, 100))
         self._heals = 50 if self._twist == "heal" else 35 * self._spares_servers
         self._winners = dice.choose((0, 0, 50))
-        self._reboots = dice.choose((0, 0, 60, 100))
+        self._reboots = 100 if always_reboots else dice.choose((0, 0, 60, 100))
         self._without_writes = dice.choose((0, 25, 50))
         self._reads = dice.choose((0, 30, 80) if self._is_led else (50, 100))
         self._inside = dice.choose((20, 60, 100) if self._is_led else (0, 0, 50))

@@ -26,6 +26,7 @@ from ringscope.faults.peers import (
     cuts_power,
 )
 from ringscope.faults.steps import StepCrash
+from ringscope.hunting.lost_state import max_lost_peers
 from ringscope.hunting.values import RandBelow
 from ringscope.nodes.assumptions import Assumptions
 from ringscope.scenario import Scenario
@@ -37,12 +38,26 @@ _CLOGS, _CLOG_TICKS = 4, 20
 class Confinement:
     """Admits the faults of one run of `scenario`, in order of time.
 
-    Peers that declare nothing get every fault as it is, and no random number is drawn for them.
+    No random number is drawn for peers that declare nothing.
+
+    Args:
+        limits_lost_state: Crash no more different peers than may lose their state; see
+            `lost_state`.  It is meant for peers without a disk.
+        max_crashed: Crash no more than this number of different peers; None for no such limit.
     """
 
-    def __init__(self, scenario: Scenario, randbelow: RandBelow) -> None:
-        self._assumed, self._randbelow = scenario.assumptions, randbelow
-        self._is_free = not self._assumed.declared
+    def __init__(
+        self,
+        scenario: Scenario,
+        randbelow: RandBelow,
+        *,
+        limits_lost_state: bool = False,
+        max_crashed: int | None = None,
+    ) -> None:
+        self._scenario, self._assumed, self._randbelow = scenario, scenario.assumptions, randbelow
+        self.limits_lost_state, self._max_crashed = limits_lost_state, max_crashed
+        self._is_free = not (self._assumed.declared or limits_lost_state) and max_crashed is None
+        self._ever_crashed: set[int] = set()
         self._peers, self._ticks = scenario.peers, scenario.ticks
         self._group = set(range(1, scenario.peers + 1))
         self._crashed: set[int] = set()
@@ -94,6 +109,14 @@ class Confinement:
         self._record(fault)
         return fault
 
+    def may_ever_crash(self, peer: int) -> bool:
+        """Return whether `peer` may crash, now or once the peers that are down have restarted."""
+        count = len(self._ever_crashed | {peer})
+        if self.limits_lost_state and count > max_lost_peers(self._scenario, len(self._group)):
+            return False
+        is_too_many = self._max_crashed is not None and count > self._max_crashed
+        return not is_too_many and peer not in self._assumed.reliable
+
     def _weaken(self, fault: LastingFault) -> LastingFault | None:
         """Return the fault that is closest to `fault` and, on its own, within the assumptions."""
         assumed = self._assumed
@@ -112,13 +135,18 @@ class Confinement:
         assumed, size = self._assumed, len(self._group)
         match fault:
             case Fail():
-                return len(self._crashed | {fault.peer}) <= assumed.most_crashed(size)
+                has_room = len(self._crashed | {fault.peer}) <= assumed.most_crashed(size)
+                return has_room and self.may_ever_crash(fault.peer)
             case StepCrash():
                 return assumed.partial_steps and self._may_change_peers(Fail(0, fault.sender))
             case Restart():
-                return assumed.restarts and (assumed.crashes is None or fault.peer in self._crashed)
+                may_be_down = assumed.crashes is None and self.may_ever_crash(fault.peer)
+                return assumed.restarts and (may_be_down or fault.peer in self._crashed)
             case Crash() | Churn():  # nobody knows beforehand which peers they choose
-                return assumed.crashes is None and (assumed.restarts or isinstance(fault, Crash))
+                is_unbounded = assumed.crashes is None and not assumed.reliable
+                return is_unbounded and (assumed.restarts or isinstance(fault, Crash))
+            case Leave() if fault.peer in assumed.reliable:
+                return False
             case Join() if fault.peer in self._crashed:
                 return assumed.restarts
             case Join() | Leave():
@@ -131,10 +159,12 @@ class Confinement:
         match fault:
             case StepCrash():
                 self._crashed.add(fault.sender)
+                self._ever_crashed.add(fault.sender)
             case LastingFault():
                 self._lasting.append((fault, fault.end_tick))
             case Fail():
                 self._crashed.add(fault.peer)
+                self._ever_crashed.add(fault.peer)
             case Restart() | Join():
                 self._crashed.discard(fault.peer)
                 self._group.add(fault.peer)
@@ -164,5 +194,7 @@ def ruled_out_by(fault: Fault, assumed: Assumptions) -> str:
         return "restarts"
     if isinstance(fault, Crash | Churn) and assumed.crashes is not None:
         return "crashes"
+    if isinstance(fault, Crash | Churn) and assumed.reliable:
+        return "reliable"
     bounds = [name for name in ("delay", "skew") if getattr(assumed, name)]
     return next(breached_by(fault, assumed.without(bounds)), "")

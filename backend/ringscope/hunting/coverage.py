@@ -8,7 +8,7 @@ word, a member of an enum or a truth value.
 import ast
 import re
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from enum import Enum
 from functools import lru_cache
 from typing import Any, TypeAlias
@@ -17,6 +17,7 @@ import msgspec
 
 from ringscope.emulnet.message import Envelope
 from ringscope.history.properties.nodes import Invariant, describe_unchanged
+from ringscope.hunting.checks import CheckCounter, PropertyCheck, find_lacking, summarize_checks
 from ringscope.hunting.excuses.table import REASONS
 from ringscope.hunting.profiles import profile_of
 from ringscope.hunting.violation import Violation
@@ -35,7 +36,7 @@ _NO_ROLES = frozenset({int, dict, list, set, tuple, type(None)})  # quicker to t
 #: A report names at most this many of one sort.
 _NAMED = 12
 #: A short report shows at most this many gaps in the code.
-_GAPS = 6
+SHORT_REPORT_GAPS = 6
 
 
 class Reached:
@@ -47,6 +48,7 @@ class Reached:
     unchecked: by property, how many did not put it to the test.
     failing_sizes: see that function of `survey`.
     at_stake: the numbers of the invariants that were; see `nodes.stakes`.
+    checks: how many have checked each property.
     """
 
     def __init__(self) -> None:
@@ -60,6 +62,7 @@ class Reached:
         self.excuses = Counter[str]()
         self.unchecked = Counter[str]()
         self.at_stake: set[int] = set()
+        self.checks = CheckCounter()
 
     @property
     def notes(self) -> tuple[Callable[..., object], Callable[..., object], Callable[..., object]]:
@@ -87,6 +90,7 @@ class Reached:
         self.excused += later.excused
         self.excuses += later.excuses
         self.unchecked += later.unchecked
+        self.checks.add(later.checks)
         for state, number in later.states.items():
             self.states.setdefault(state, number)
 
@@ -128,6 +132,7 @@ class CoverageWatcher:
         reached = self._reached
         reached.handlers.update(self._host.called_handlers())
         reached.branches.update(*self._host.taken_branches().values())
+        reached.checks.paused_runs += self._host.has_exempted_pause()
         for roles, kinds in self._states:
             reached.states.setdefault(_digest(roles, kinds), number)
             reached.messages |= kinds
@@ -163,13 +168,15 @@ class Coverage(msgspec.Struct, frozen=True):
 
     handlers, roles: of a user's node; messages: the kinds that were sent, without membership's.
     states: number of abstract states; recent_states: those that only the last quarter reached.
-    lines: all of it in sentences.
+    lines: what was reached, in sentences.
     unjudged: number of schedules whose history was too hard to check for consistency.
     excused: number of schedules that violated a property, but only with an excuse.
     excuses: by name of the excuse, how many of these had it.
     unchecked: the properties that no schedule has put to the test.
     code: the lines and conditions of a node in Python, which `lines` leaves out.
     unchanged: the sentences of the invariants that were at stake in no schedule.
+    checks: how often each property was checked, which `lines` leaves out.
+    lacking: the properties that were never checked, and without which the search has not passed.
     """
 
     schedules: int = 0
@@ -185,10 +192,28 @@ class Coverage(msgspec.Struct, frozen=True):
     unchecked: Sequence[str] = ()
     code: CodeCoverage = CodeCoverage()
     unchanged: Sequence[str] = ()
+    checks: Sequence[PropertyCheck] = ()
+    lacking: Sequence[str] = ()
+
+    @property
+    def checks_text(self) -> str:
+        """A line for each property, on how often it was checked."""
+        return "\n".join(check.text for check in self.checks)
+
+    @property
+    def lacking_text(self) -> str:
+        """Why the search has not passed, even without a finding; empty if nothing is `lacking`."""
+        if not self.lacking:
+            return ""
+        were = verb(len(self.lacking), "was", "were")
+        return f"Not passed: {join_words(self.lacking)} {were} not checked in any schedule."
 
     @property
     def caveat(self) -> str:
-        """Lines about the schedules that were not judged, or excused; empty if there are none."""
+        """Lines about the schedules that were not judged, or excused; empty if there are none.
+
+        Ringscope prints `checks_text` instead, but programs written for release 0.11 can read it.
+        """
         return "\n".join(self._caveats())
 
     def _caveats(self) -> Iterator[str]:
@@ -212,15 +237,22 @@ class Coverage(msgspec.Struct, frozen=True):
             )
 
     def __str__(self) -> str:
-        return self.describe(_GAPS)
+        return self.describe(SHORT_REPORT_GAPS)
 
     def describe(self, gaps: int | None = None) -> str:
-        """Return all of it as text, with so many of the gaps in the code; None: with all."""
-        return "\n".join((*self.lines, *self.code.describe(gaps)))
+        """Return all of it as text, with at most this number of `gaps` in the code; None: all."""
+        lines = (*self.lines, *self.code.describe(gaps), self.checks_text, self.lacking_text)
+        return "\n".join(filter(None, lines))
 
 
-def coverage_of(scenario: Scenario, reached: Reached, numbers: range) -> Coverage:
-    """Return what the schedules with these numbers, which vary `scenario`, have reached."""
+def coverage_of(
+    scenario: Scenario, reached: Reached, numbers: range, promise: Collection[str] = ()
+) -> Coverage:
+    """Return what the schedules with these numbers, which vary `scenario`, have reached.
+
+    Args:
+        promise: The properties that the search was asked to check in any case.
+    """
     profile = profile_of(scenario)
     attributes = {role.partition(" = ")[0] for role in reached.roles}
     assigned = _assigned_roles(profile.source())
@@ -248,7 +280,9 @@ def coverage_of(scenario: Scenario, reached: Reached, numbers: range) -> Coverag
             f"Among {join_words(sizes)} peers a property was violated even without faults, so the "
             f"swarm left that out. If it should work there, search with MAX_NNB: {sizes[0]}."
         ]
-    return msgspec.structs.replace(coverage, lines=lines)
+    checks = summarize_checks(scenario, reached.checks, len(numbers), coverage.unchanged)
+    lacking = find_lacking(checks, [*profile.listed_properties(), *promise])
+    return msgspec.structs.replace(coverage, lines=lines, checks=checks, lacking=lacking)
 
 
 def _within(scenario: Scenario) -> Iterator[str]:
@@ -271,7 +305,6 @@ def _lines(coverage: Coverage, recent: int) -> Iterator[str]:
         )
     else:
         yield f"{states}, none of them new in the last {last}."
-    yield from coverage.caveat.splitlines()
 
 
 @lru_cache(maxsize=8)

@@ -7,7 +7,8 @@ operation whose quorum can be reached gets an answer.  After the faults are over
 copies recover in time.  A run may violate a property without breaking a guarantee; then the
 violation has an *excuse*.
 
-A user's node guarantees its properties.  Its only excuses are those that any protocol would need.
+A user's node guarantees its properties within the fault model that it declares.  Its excuses only
+mark the limits of that model: see `lost_state` and `excuses.silences`.
 """
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
@@ -18,18 +19,27 @@ from ringscope.events import AnyEvent, MembersRemoved, OperationEnded, Operation
 from ringscope.history.breaches import BreachTracker
 from ringscope.history.properties import (
     NODE_PROPERTIES,
+    PropertyMonitor,
     PropertySummary,
     assumptions,
     faults,
-    judge_events,
+    monitor_events,
     new_monitor,
     properties_of,
     summarize_properties,
 )
 from ringscope.history.properties.store import Consistency
 from ringscope.hunting.arguments import Names, read_names
+from ringscope.hunting.checks import TOO_HARD, RunCheck
 from ringscope.hunting.excuses.evidence import Evidence
-from ringscope.hunting.excuses.table import EXCUSES, OUTSIDE, unexcused_removals, with_excuse
+from ringscope.hunting.excuses.table import (
+    EXCUSES,
+    LOST_STATE,
+    OUTSIDE,
+    STORE_PROPERTIES,
+    unexcused_removals,
+    with_excuse,
+)
 from ringscope.hunting.profiles import profile_of
 from ringscope.hunting.violation import Violation
 from ringscope.scenario import Scenario, ScenarioError
@@ -38,6 +48,8 @@ from ringscope.simulation.play import EventDispatcher, deferred_gc, play
 
 #: Properties of users' nodes that count in every search.
 ALWAYS_COUNTED = tuple(one.name for one in NODE_PROPERTIES)
+#: Properties that are not checked while the nodes do nothing, not even change a variable.
+_OF_VARIABLES = ("code", "invariant", "eventually")
 #: Properties whose verdict names one key, and the most excused keys behind which a search looks.
 _OF_ONE_KEY, _MAX_EXCUSED_KEYS = ("consistency", "durability", "replicas"), 10
 
@@ -46,9 +58,10 @@ def violation_kind(broken: Violation) -> tuple[str, str, bool]:
     """Return what equal violations share: the property, and the claim or the line of code.
 
     A timeout is not the same as never answering any client.  Otherwise a finding would shrink to a
-    group that is too small to work at all.
+    group that is too small to work at all.  Likewise, a relapse must not shrink to a slow start.
     """
-    return broken.property, broken.claim or broken.place, broken.kind == "never-answered"
+    is_special = broken.kind in ("never-answered", "relapse")
+    return broken.property, broken.claim or broken.place, is_special
 
 
 def read_promise(promise: Names, scenario: Scenario) -> tuple[str, ...]:
@@ -77,6 +90,7 @@ def first_violation(
     on_excused: Callable[[Sequence[Violation]], object] | None = None,
     on_unchecked: Callable[[Sequence[str]], object] | None = None,
     is_lean: bool = False,
+    on_checked: Callable[[Iterable[RunCheck]], object] | None = None,
 ) -> Violation | None:
     """Run `scenario` and return its first broken guarantee; None: all hold.
 
@@ -86,10 +100,12 @@ def first_violation(
     on_excused: gets the violations of the run, if it has some and each has an excuse.
     on_unchecked: gets the names of the properties that the run has not put to the test.
     is_lean: as for `Cluster`; a violation has to be confirmed without it.
+    on_checked: gets what the run has shown about each property.
     """
     with deferred_gc():
         events = _record(Cluster(scenario, seed=seed, trace=False, is_lean=is_lean), drive)
-        verdicts = judge_events(scenario, events)
+        monitor = monitor_events(scenario, events)
+    verdicts = summarize_properties(monitor.changes)
     if on_unjudged and any(one.kind == "too-hard" for one in verdicts):
         on_unjudged()
     if on_unchecked:
@@ -101,18 +117,60 @@ def first_violation(
     for first in _violations(verdicts):
         if first.property in named:
             counts.append(with_excuse(first, run, excuses))
-        elif not chosen:
+        else:
             for one in _behind_excuses(first, run, excuses):
                 (excused if one.excuse else counts).append(one)
-    if Consistency in properties_of(scenario) and (dirty := _DirtyReads(events)).first:
-        is_named = "consistency" in named or not chosen
-        if is_named and not _is_outside(run, dirty.first.tick):
-            counts.append(dirty.first)
+    dirty_read = _DirtyReads(events).first if Consistency in properties_of(scenario) else None
+    if dirty_read and not _is_outside(run, dirty_read.tick):
+        counts.append(dirty_read)
     if any(one.kind == "outside" and one.name != assumptions.NAME for one in verdicts):
         excused.append(Violation(assumptions.NAME, 0, "", excuse_name=OUTSIDE))
     if on_excused and excused and not counts:
         on_excused(excused)
+    if on_checked:
+        on_checked(_checks_of(run, verdicts, monitor, counts, excused, chosen))
     return min(counts, key=lambda one: one.tick, default=None)
+
+
+def _checks_of(
+    run: Evidence,
+    verdicts: Sequence[PropertySummary],
+    monitor: PropertyMonitor,
+    violations: Sequence[Violation],
+    excused: Sequence[Violation],
+    chosen: Collection[str],
+) -> Iterator[RunCheck]:
+    """Yield what a run has shown about each property; `chosen` is as for `first_violation`."""
+    scenario, violated = run.scenario, {violation.property for violation in violations}
+    is_outside = any(verdict.name == assumptions.NAME for verdict in verdicts)
+    reasons = {violation.property: violation.excuse_name for violation in reversed(excused)}
+    lost_at = run.excess_loss if LOST_STATE in profile_of(scenario).excuses else None
+    due_records = monitor.due_records()
+    for verdict in verdicts:
+        name, due = verdict.name, due_records.get(verdict.name)
+        if name in (assumptions.NAME, faults.NAME):
+            continue
+        # An unwatched run does not show whether variables change, so its nodes may only seem idle.
+        may_seem_idle = name in _OF_VARIABLES and name not in scenario.capabilities.flawed_claims
+        if name in violated:
+            yield RunCheck(name, is_checked=True, is_violated=True, due=due)
+        elif is_outside:
+            yield RunCheck(name, skipped_for=OUTSIDE, due=due)
+        elif lost_at is not None and name in STORE_PROPERTIES and name not in chosen:
+            # Later answers are no evidence, because wrong ones would not have counted.
+            earlier = (one for one in monitor.changes if one.name == name and one.tick <= lost_at)
+            has_held = any(change.standing == "holds" for change in earlier)
+            yield RunCheck(name, is_checked=has_held, skipped_for=LOST_STATE)
+        elif name in reasons:
+            yield RunCheck(name, skipped_for=reasons[name], due=due)
+        elif verdict.kind == "too-hard":
+            yield RunCheck(name, skipped_for=TOO_HARD)
+        elif verdict.is_unchecked and not may_seem_idle:
+            yield RunCheck(name, lack=verdict.text, due=due)
+        elif due is not None:
+            yield RunCheck(name, is_checked=due.was_due, due=due)
+        else:
+            yield RunCheck(name, is_checked=verdict.standing == "holds" or may_seem_idle)
 
 
 def _is_outside(run: Evidence, tick: int) -> bool:

@@ -1,7 +1,6 @@
-"""What a finding needs, in the terms of assumptions: that leads an author to declare them."""
+"""What a finding needs, in the terms of assumptions."""
 
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
 from typing import Any, NamedTuple
 
 from ringscope.events import AnyEvent, MessagesSent
@@ -80,6 +79,7 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
     if "partial_steps" in names and down == 1:
         names.discard("crashes")  # that goes without saying
     names = (names - {*declared.declared}) | {*breached.breaches}
+    known["reliable"] = declared.reliable, "the crash or departure of a reliable peer"
     return [
         Need(name, *known[name], name in breached.breaches)
         for name in ASSUMPTION_NAMES
@@ -88,42 +88,35 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
 
 
 def describe_needs(scenario: Scenario, needs: Sequence[Need]) -> Iterator[str]:
-    """Yield what a run needs, what was tried without that, and the declarations that stood it.
+    """Yield what a run needs, and which assumptions are known not to rule the violation out.
 
-    needs: as `tried_needs` returns them.
+    It never suggests an assumption.  A few dozen schedules without a violation do not show that the
+    node is correct under it, and an author who declares it may hide a real bug.
+
+    Args:
+        needs: As `tried_needs` returns them.
     """
     if not needs:
         return
     name, declared = scenario.capabilities.name, scenario.capabilities.assumptions
     said = f"This run needs {join_words([one.noun for one in needs])}"
-    cures = [one for one in needs if one.tried and not one.is_refuted]
-    schedules = pluralize(min((one.tried for one in cures), default=0), "schedule")
     if needs[0].is_dropped:
         assumed = join_words([declared.describe(one.name) for one in needs])
         said += f". The search has dropped what {name} assumes: that {assumed}."
         if needs[0].is_refuted:
             said += " But another run violates the same within its assumptions, so it has a bug."
-        elif cures:
-            said += f" Within its assumptions, {schedules} violated nothing."
+        elif tried := min(one.tried for one in needs):
+            said += f" Within its assumptions, {pluralize(tried, 'schedule')} violated nothing."
         yield said
         return
-    said += "."
+    said += f", which the assumptions of {name} allow."
     if refuted := [f"{one.name}={one.value!r}" for one in needs if one.is_refuted]:
         it = "it" if len(refuted) == 1 else "each"
         said += (
-            f" But it is not enough to assume {' or '.join(refuted)}: under {it}, another run "
-            "violates the same."
-        )
-    if cures:
-        lines, it = ("this line", "it") if len(cures) == 1 else ("one of these lines", "each")
-        that = join_words([one.noun for one in cures]) if len(cures) < len(needs) else "that"
-        said += (
-            f" If {name} is not meant to cope with {that}, write {lines} in its class; under "
-            f"{it}, {schedules} violated nothing:"
+            f" It would not help to assume {' or '.join(refuted)}: under {it}, another run "
+            "violates the same property."
         )
     yield said
-    for one in cures:
-        yield f"assumes = {replace(declared, **{one.name: one.value})!r}"
 
 
 class _Order:

@@ -18,6 +18,7 @@ from ringscope.faults.steps import StepCrash
 from ringscope.hunting.clients import Clients
 from ringscope.hunting.confinement import Confinement
 from ringscope.hunting.coverage import Roles
+from ringscope.hunting.lost_state import crash_loses_state
 from ringscope.hunting.parts import FaultName, Phase, Sides, Tactic, Target, Trigger, Triggers
 from ringscope.hunting.profiles import profile_of
 from ringscope.hunting.replays import Replays
@@ -247,6 +248,8 @@ class Nemesis:
 
     def reboot(self, peers: Sequence[int]) -> None:
         """Crash `peers` so briefly that they mostly still get the messages under way."""
+        if self._confinement.limits_lost_state:  # Only the first few will be admitted.
+            peers = self._watch.busiest_first(peers)
         for peer in filter(self._clients.can_ask, peers):
             later = self._dice.choose((0, 0, 0, 1))
             if self._crash(peer, self._cluster.tick + later) and not later:
@@ -315,8 +318,9 @@ class Nemesis:
         del self._down[peer]
         offered, now = self._cluster.capabilities, self._cluster.tick
         self._clients.absent[peer] = now + 1
+        is_diskless = crash_loses_state(self._cluster.scenario)
         # Also for a node without a disk: the finding then tests the version that has one.
-        keep = offered.relies_on_disk or not offered.uses_disk or self._dice.chance(75)
+        keep = offered.relies_on_disk or is_diskless or self._dice.chance(75)
         if self.inject(Restart(now, peer, keep)):
             if self._tactic.weather.resets_clocks and offered.reads_clock and 0 < now < self._calm:
                 self.inject(Skew(now, peer, -now, self._calm))
@@ -347,7 +351,8 @@ class Nemesis:
         peers = self._watch.busiest_first(peers) if dice.chance(50) else dice.sample(peers, size)
         # Peers that a line of the user's scenario has stopped count as lost, too.
         ours = [peer for peer in peers if peer in self._down or self._clients.can_ask(peer)]
-        return ours[: max(0, count - (size - len(ours)))]
+        mortal = [*filter(self._confinement.may_ever_crash, ours)]
+        return mortal[: max(0, count - (size - len(ours)))]
 
     # --- the clients ----------------------------------------------------------------------------
 

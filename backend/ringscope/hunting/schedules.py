@@ -24,7 +24,7 @@ from ringscope.actions.operations import ClientOperation, Create, Delete, Read, 
 from ringscope.faults.fault import Fault
 from ringscope.faults.messages import MessageFault
 from ringscope.faults.network import HealOnly
-from ringscope.faults.peers import Fail, Forget, Kill
+from ringscope.faults.peers import Churn, Crash, Fail, Forget, Kill, Leave, Restart
 from ringscope.faults.registry import VERBS, all_faults, parse_action, validate
 from ringscope.faults.steps import StepCrash
 from ringscope.faults.validation import TimelineValidator
@@ -42,6 +42,7 @@ from ringscope.hunting.node_schedules import (
 )
 from ringscope.hunting.profiles import profile_of
 from ringscope.hunting.step_crashes import draws_step_crashes, with_step_crashes
+from ringscope.hunting.survey import has_only_demo_lines
 from ringscope.hunting.swarm import Swarm
 from ringscope.hunting.values import Dice, GenerationContext, RandBelow, random_value, settle_tick
 from ringscope.nodes.assumptions import Assumptions
@@ -79,6 +80,8 @@ _OF_CRASHES = ("crash", "disk", REBOOT)
 QUIET_CONF = "MAX_NNB: 10\nTICKS: 200\n"
 #: The group in which examples are written.
 _EXAMPLE_PEERS = 10
+#: The share of the schedules in which no more peers lose their state than a node has to survive.
+_LIMITED_PERCENT = 80
 
 
 class Schedule(NamedTuple):
@@ -221,12 +224,18 @@ class RandomSchedules(msgspec.Struct, frozen=True):
         classes = _rotation(self.scenario, allowed) if is_default else self.faults
         faults = classes[number % len(classes)]
         step_draws = RandomStream(self.seed, f"ambush {number}").randbelow
+        is_limited = self._limits_lost_state(number)
         if faults == SWARM:
             later = number + profile_of(self.scenario).head_start
-            return Swarm(self.scenario, self.operations, randbelow, later, step_draws)
+            return Swarm(
+                self.scenario, self.operations, randbelow, later, step_draws,
+                limits_lost_state=is_limited,
+            )  # fmt: skip
         scenario = (
             _vary_group(self.scenario, faults, randbelow) if faults in AIMED else self.scenario
         )
+        if is_limited and has_only_demo_lines(scenario):
+            scenario = _without_crashes(scenario)  # They would use up the limit.
         first = min(settle_tick(scenario), scenario.ticks // 2)
         calm = max(
             scenario.ticks - recovery_limits(scenario).write - 5, (first + scenario.ticks) // 2
@@ -257,9 +266,18 @@ class RandomSchedules(msgspec.Struct, frozen=True):
             actions += [*_clients(self.operations, randbelow, at, scenario, actions)]
         actions.sort(key=lambda action: action.tick)
         fitted = fit_faults(actions, scenario) if faults in fitting else actions
-        fitted = Confinement(scenario, randbelow).confine(fitted)
+        fitted = Confinement(scenario, randbelow, limits_lost_state=is_limited).confine(fitted)
         actions = [*fit_operations(fitted, scenario, randbelow(1 << 30))]
         return Schedule(scenario.with_actions(actions), number, faults)
+
+    def _limits_lost_state(self, number: int) -> bool:
+        """Return whether this schedule keeps its crashes so few that consistency is checked.
+
+        Some do not, because all other properties have to hold after any number of crashes.
+        """
+        if not profile_of(self.scenario).may_limit_lost_state():
+            return False
+        return RandomStream(self.seed, f"lost state {number}").randbelow(100) < _LIMITED_PERCENT
 
 
 @lru_cache(maxsize=256)
@@ -269,6 +287,13 @@ def _ruled_out_by(faults: str, assumed: Assumptions) -> str:
         return ""
     names = [ruled_out_by(one, assumed) for one in examples(faults)]
     return names[0] if names and all(names) else ""
+
+
+@lru_cache(maxsize=16)
+def _without_crashes(scenario: Scenario) -> Scenario:
+    of_crashes = Fail | Crash | Churn | StepCrash | Restart
+    others = tuple(action for action in scenario.timeline if not isinstance(action, of_crashes))
+    return scenario if others == scenario.timeline else scenario.with_(timeline=others)
 
 
 def _rotation(scenario: Scenario, classes: Sequence[str]) -> Sequence[str]:
@@ -416,7 +441,11 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
         """The fault as it affects each peer, or each pair of them."""
         one = example(self.fault)
         named = [*dict.fromkeys(one.peers)]
-        others = permutations(range(1, self.scenario.peers + 1), len(named))
+        # These faults name only the peer that they stop or start.
+        stops_peer = isinstance(one, Fail | Restart | Leave)
+        reliable = self.scenario.assumptions.reliable if stops_peer else ()
+        candidates = [peer for peer in range(1, self.scenario.peers + 1) if peer not in reliable]
+        others = permutations(candidates, len(named))
         renamed = (one.rename_peers(dict(zip(named, peers, strict=True))) for peers in others)
         return [*dict.fromkeys(renamed)]
 
@@ -475,6 +504,8 @@ def check_assumptions(plan: SchedulePlan) -> None:
 
     if assumed.nearest_size(scenario.peers) != scenario.peers:
         raise refuse("peers", f"MAX_NNB is {scenario.peers}")
+    if max(assumed.reliable, default=0) > scenario.peers:
+        raise refuse("reliable", f"MAX_NNB is {scenario.peers}")
     _check_step_crashes(plan)
     if isinstance(plan, ExhaustiveSchedules):
         if name := ruled_out_by(example(plan.fault), assumed):

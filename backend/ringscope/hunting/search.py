@@ -1,5 +1,6 @@
 """The failure search: runs many schedules and shrinks those that violate a guarantee."""
 
+import logging
 import os
 import sys
 from collections import Counter
@@ -94,6 +95,7 @@ class Findings(Generator[Finding, None, None]):
 
     def __init__(self, searching: Generator[SearchProgress, None, None]) -> None:
         self._searching, self._tried, self._yielded = searching, SearchProgress(), 0
+        self._has_warned = False
 
     @property
     def coverage(self) -> Coverage:
@@ -105,6 +107,11 @@ class Findings(Generator[Finding, None, None]):
         while self._yielded == len(self._tried.findings):
             try:
                 self._tried = next(self._searching)
+            except StopIteration:
+                if self.coverage.lacking and not (self._tried.broken or self._has_warned):
+                    self._has_warned = True
+                    logging.getLogger("ringscope").warning(self.coverage.lacking_text)
+                raise
             except KeyboardInterrupt as stop:
                 # A caller that was collecting the findings in a list has lost them.
                 for finding in self._tried.findings:
@@ -137,14 +144,14 @@ def hunt(
     `ExhaustiveSchedules`.  The search starts with schedule `first` and ends after `findings`,
     `schedules` or `seconds`, whichever comes first.  A run that is being shrunk when the time is
     over is yielded as it is.  The first schedule is always finished.
-    promise: names of properties that must hold whatever happens; by default the guarantees of the
-    store count, see `ringscope.hunting.guarantees`.  A violation of the same kind as an earlier one
-    is not yielded.
+    promise: names of properties that must hold whatever happens, in addition to the guarantees in
+    `ringscope.hunting.guarantees`.  A violation of the same kind as an earlier one is not yielded.
     executor: any of `concurrent.futures`; without one this process does the work, with the same
     findings.
     within: returns a context manager around each run, for example one that plants a bug; worker
     processes must be able to import it.
-    Afterwards the `coverage` of the result tells what the search has reached.
+    Afterwards the `coverage` of the result tells what the search has reached and checked.  If its
+    `lacking` names a property, the search has not passed, and a warning is logged.
     After Ctrl-C during shrinking, the smallest run so far is yielded before `KeyboardInterrupt`.
     Raises `ScenarioError` for an unknown name or an impossible number, and for a user's node that
     does not play the same run twice.
@@ -272,7 +279,7 @@ def _searching(
         raise ScenarioError(
             "no schedule was tried, so nothing has passed; give the plan at least one"
         )
-    if not (tried.broken or job.promise):
+    if not tried.broken:
         profile_of(job.sample).check_judged()
 
 
@@ -286,7 +293,7 @@ def _count(job: _Job, batch: "_Batch", tried: SearchProgress, reached: Reached) 
     tried.schedules.update(batch.faults)
     reached.add(batch.reached)
     numbers = range(job.first, job.first + tried.schedules.total())
-    tried.coverage = coverage_of(job.sample, reached, numbers)
+    tried.coverage = coverage_of(job.sample, reached, numbers, job.promise)
     rare = []
     for violated in batch.broken:
         alike = tried.broken.setdefault((violated.faults, violated.broken.property), [])

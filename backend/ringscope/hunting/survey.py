@@ -22,6 +22,8 @@ from ringscope.simulation.play import EventDispatcher
 
 #: The roles of a larger group are looked at in a smaller one, if that can be.
 _LARGEST_TRIAL = 5
+#: Larger groups are slow, so the swarm plays one only if it is that of the scenario.
+_LARGEST_DECLARED = 10
 
 
 class Survey(NamedTuple):
@@ -38,7 +40,8 @@ def survey(scenario: Scenario) -> Survey:
     """Return what is known of the peers of `scenario`.
 
     Among three peers each message decides a majority, and runs are quick.  A node may be written
-    for its own group, so a smaller one counts only if all goes well there without faults.
+    for its own group, so a smaller one counts only if all goes well there without faults, or if the
+    node has declared that size.
     """
     is_free, smaller = has_only_demo_lines(scenario), _smaller_sizes(scenario)
     profile = profile_of(scenario)
@@ -55,6 +58,7 @@ def survey(scenario: Scenario) -> Survey:
     smallest, second = (3, 8) if triggers.servers else (14, 1)
     sizes = [*fitting[:1] * smallest, *fitting[1:2] * second, *fitting[2:] * 4]
     sizes += [scenario.peers] * (2 if fitting[2:] else 5) if is_free else []
+    sizes += [size for size in _declared_sizes(scenario) if size not in sizes] if is_free else []
     return Survey(sizes, triggers)
 
 
@@ -64,9 +68,24 @@ def failing_sizes(scenario: Scenario) -> Sequence[int]:
     return [size for size in _smaller_sizes(scenario) if size not in survey(scenario).sizes]
 
 
+def _declared_sizes(scenario: Scenario) -> range:
+    """Return the sizes in the range of the assumption `peers`, but none above `_LARGEST_DECLARED`.
+
+    Without an upper limit in the assumption, the size of the scenario is the limit.
+    """
+    assumed = scenario.assumptions
+    if not isinstance(assumed.peers, tuple):
+        return range(0)
+    least, most = assumed.peers
+    # A program has addresses only for the peers of its own group.
+    largest = _LARGEST_DECLARED if profile_of(scenario).shrinks_group else scenario.peers
+    most = min(most or scenario.peers, largest, _LARGEST_DECLARED)
+    return range(max([least, *assumed.reliable]), most + 1)
+
+
 def _smaller_sizes(scenario: Scenario) -> list[int]:
     least = max(3, scenario.replicas if scenario.capabilities.uses_ring else 0)
-    least = scenario.assumptions.nearest_size(least)
+    least = scenario.assumptions.nearest_size(max([least, *scenario.assumptions.reliable]))
     may_vary = has_only_demo_lines(scenario) and profile_of(scenario).shrinks_group
     return [size for size in range(least, least + 3) if may_vary and size < scenario.peers]
 

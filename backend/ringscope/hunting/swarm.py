@@ -6,10 +6,11 @@ weather.  Its `nemesis` and `clients` act while it is played.
 """
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import cast
 
 from ringscope.actions.action import Action
+from ringscope.actions.operations import ClientOperation, Create
 from ringscope.actions.param_types import MAX_TICKS, LinkSet
 from ringscope.events import OperationEnded
 from ringscope.faults.fault import Fault
@@ -17,7 +18,7 @@ from ringscope.faults.messages import DelayMessages, DropMessages, DuplicateMess
 from ringscope.faults.network import Cut, Delay, Drop, Reorder
 from ringscope.faults.peers import Skew
 from ringscope.history.properties.calm import recovery_ticks
-from ringscope.hunting.clients import Clients
+from ringscope.hunting.clients import UNUSED_KEY, Clients
 from ringscope.hunting.confinement import Confinement
 from ringscope.hunting.coverage import CoverageWatcher, Reached
 from ringscope.hunting.nemesis import Nemesis
@@ -25,11 +26,16 @@ from ringscope.hunting.profiles import profile_of
 from ringscope.hunting.replays import Replays
 from ringscope.hunting.step_crashes import RandomCrashPoint, draws_step_crashes
 from ringscope.hunting.survey import bare_scenario, survey
-from ringscope.hunting.tactics import draw_tactic
+from ringscope.hunting.tactics import draw_loss_tactic, draw_tactic
 from ringscope.hunting.values import Dice, RandBelow, settle_tick
 from ringscope.scenario import Scenario
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.play import EventDispatcher, play
+
+#: At the end of a calm, a write is tried through at most this many peers.
+_LAST_WRITERS = 7
+#: Of the schedules with a limit on lost state, the share that uses `draw_loss_tactic`.
+_AIMED_LOSS_PERCENT = 55
 
 
 class Swarm:
@@ -37,6 +43,7 @@ class Swarm:
 
     scenario: what it starts from; actions: those that were added on the way.
     step_draws: draws its crashes within a step, if it is to have any.
+    limits_lost_state: see `Confinement`.
     """
 
     def __init__(
@@ -46,15 +53,21 @@ class Swarm:
         randbelow: RandBelow,
         number: int,
         step_draws: RandBelow | None = None,
+        *,
+        limits_lost_state: bool = False,
     ) -> None:
         profile = profile_of(scenario)
+        self._limits_lost_state = limits_lost_state
         ends_calm = number % profile.calm_period() == 0
         dice = self._dice = Dice(randbelow, profile.stretches())
         own_dice = step_draws and Dice(step_draws, profile.stretches())
         self._crash_dice = own_dice if own_dice and draws_step_crashes(scenario, own_dice) else None
         self._original, self._operations = scenario, operations
         sizes, self._triggers = survey(scenario)
-        self._tactic = draw_tactic(dice, self._triggers, number)
+        if limits_lost_state and scenario.assumptions.restarts and dice.chance(_AIMED_LOSS_PERCENT):
+            self._tactic = draw_loss_tactic(dice, self._triggers)
+        else:
+            self._tactic = draw_tactic(dice, self._triggers, number)
         is_own = not sizes or dice.chance(self._tactic.own_group)
         if self._crash_dice and isinstance(scenario.assumptions.crashes, int):
             is_own = True  # so many crashes may leave no two peers of a smaller group
@@ -63,6 +76,9 @@ class Swarm:
         if ends_calm and claim.tolerates and dice.chance(65):
             self._peers = peers = scenario.peers if claim.is_for_one_size else peers
             self._lost = min(claim.may_be_down(peers), scenario.assumptions.most_crashed(peers))
+        # Without restarts, one crash too many means that liveness is never due in the calm.
+        has_final_crashes = ends_calm and claim.tolerates and not scenario.assumptions.restarts
+        self._max_crashed = claim.may_be_down(peers) if has_final_crashes else None
         has_lists = scenario.capabilities.has_member_lists
         self._first = settle_tick(scenario) if has_lists else scenario.start_tick(peers)
         self._first = max(self._first, scenario.capabilities.settle_ticks)
@@ -73,6 +89,7 @@ class Swarm:
         self._pivot = 1 + randbelow(peers)
         self._lasting = [*self._message_faults(), *self._other_faults()]
         self._recovery = _recovery(scenario, self._lasting) if ends_calm else 0
+        self._recovery += profile.watch_ticks(number) if ends_calm else 0
         # What a peer has promised must be on its disk by then, and the last reads will tell.
         has_disks = scenario.capabilities.relies_on_disk
         self._ends_with_outage = ends_calm and has_disks and not self._lost and dice.chance(35)
@@ -83,6 +100,10 @@ class Swarm:
         workload = scenario.workload
         if self._recovery and workload and not workload.final_read(0, "k0", None):
             ending += len(workload.handled) * (scenario.operation_timeout + 2)  # see `_probe`
+        self._writes_from = self._calm + ending
+        self._writes_at_end = ends_calm and profile.writes_after_calm()
+        if self._writes_at_end:
+            ending += min(peers, _LAST_WRITERS) * (scenario.operation_timeout + 2)
         ticks = min(self._calm + ending, MAX_TICKS)
         if sizes:
             self.scenario = bare_scenario(scenario, peers, ticks)
@@ -108,7 +129,13 @@ class Swarm:
         watcher = watcher or CoverageWatcher(cluster, Reached())
         dice, calm, tactic = self._dice, self._calm, self._tactic
         play(cluster, observers, self._first)
-        confinement, due = Confinement(self.scenario, dice.randbelow), defaultdict(list)
+        confinement = Confinement(
+            self.scenario,
+            dice.randbelow,
+            limits_lost_state=self._limits_lost_state,
+            max_crashed=self._max_crashed,
+        )
+        due = defaultdict(list)
         is_varied = len(tactic.phases) > 1  # its phases clog links, and more clogs would mask them
         for fault in self._lasting if is_varied else confinement.with_substitutes(self._lasting):
             due[fault.tick].append(fault)
@@ -149,11 +176,14 @@ class Swarm:
             calm + (self._recovery or self._rest + 1 + dice.randbelow(dice.ending // 2)),
         )
         if self._recovery:
-            _probe(cluster, observers, clients)
+            _probe(cluster, observers, clients, clients.probes())
         if not cluster.finished:
             faults = [one for one in self.actions if isinstance(one, Fault)]
             over = max((getattr(one, "until", None) or one.tick for one in faults), default=0)
             clients.close(is_due=cluster.tick >= over + recovery_ticks(self.scenario))
+            if self._writes_at_end:
+                play(cluster, observers, self._writes_from)
+                _probe(cluster, observers, clients, clients.last_writes(_LAST_WRITERS))
             play(cluster, observers)
 
     def _message_faults(self) -> Iterator[Action]:
@@ -212,15 +242,26 @@ class Swarm:
         )
 
 
-def _probe(cluster: Cluster, observers: EventDispatcher, clients: Clients) -> None:
-    """Let the `probes` follow each other until one is answered: some kinds may have to wait."""
-    for operation in clients.probes():
+def _probe(
+    cluster: Cluster,
+    observers: EventDispatcher,
+    clients: Clients,
+    operations: Iterable[ClientOperation],
+) -> None:
+    """Let `operations` follow each other, one at a time, until one is answered.
+
+    Some kinds may have to wait, and perhaps only one peer answers.
+    """
+    for operation in operations:
+        # Nothing justifies the refusal of a new key, so we see whether all peers refuse it.
+        is_new_key = isinstance(operation, Create) and operation.key == UNUSED_KEY
+        failures = ("timeout", "failure") if is_new_key else ("timeout",)
         until = min(cluster.tick + cluster.scenario.operation_timeout + 2, cluster.scenario.ticks)
         if cluster.tick < until:
             clients.probe(operation)
         while cluster.tick < until:
             observers.dispatch(events := cluster.step())
-            if any(type(one) is OperationEnded and one.outcome != "timeout" for one in events):
+            if any(type(one) is OperationEnded and one.outcome not in failures for one in events):
                 return
 
 

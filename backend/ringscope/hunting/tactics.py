@@ -195,6 +195,16 @@ def _outage(dice: Dice, triggers: Triggers) -> Tactic:
     )
 
 
+def draw_loss_tactic(dice: Dice, triggers: Triggers) -> Tactic:
+    """Return a tactic for a schedule in which only a few peers may lose their state.
+
+    These have to be the peers that matter: the one that two quorums share, or else the busiest.
+    """
+    if dice.chance(70 if triggers.servers else 20):
+        return _outage(dice, triggers)  # `Nemesis.reboot` begins with the busiest peer.
+    return composed(dice, triggers, always_reboots=True)
+
+
 def draw_tactic(dice: Dice, triggers: Triggers, number: int) -> Tactic:
     """Return the tactic of schedule `number` for peers with these triggers.
 

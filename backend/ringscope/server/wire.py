@@ -172,10 +172,11 @@ class Hunt(msgspec.Struct, frozen=True):
 
     `tried`: schedules so far; `broke`: those that violated a guarantee; `seconds`: how long it has
     taken; `shrinking`: one of them is being made smaller, and has `lines` left. `error`: why it
-    `failed` or was ended. `coverage`: what the schedules have reached, in sentences.
+    `failed` or was ended. `coverage`: what the schedules have reached and checked, in sentences.
     `assumptions`: those that its node declares. `code`: what they have reached of the code of the
     `node`, which is named as in `NODE`. `smallest`: the run that is `shrinking`, as it is now; if
-    the search is cancelled, that is the last of its `findings`.
+    the search is cancelled, that is the last of its `findings`. `lacking`: the properties that no
+    schedule has checked so far, and without which the search does not pass.
     """
 
     job: str
@@ -193,6 +194,7 @@ class Hunt(msgspec.Struct, frozen=True):
     node: str | None = None
     code: CodeCoverage = CodeCoverage()
     smallest: Finding | None = None
+    lacking: Sequence[str] = ()
 
 
 class LogOf(msgspec.Struct, frozen=True):

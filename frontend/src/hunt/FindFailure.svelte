@@ -123,6 +123,7 @@
           {:else if failureSearch.running}Searching…
           {:else if now?.findings.length}{plural(now.findings.length, "failure")} found.
           {:else if !now?.tried || now.broke || now.error}The search has ended without a result.
+          {:else if now.lacking.length}Not passed: no run has checked {now.lacking.join(", ")}.
           {:else}Nothing found in these runs. That is no proof: others may fail.{/if}
           {#if now?.tried}<span class="quiet small progress">{plural(now.tried, "run")} tried{rate}</span>{/if}
         </p>

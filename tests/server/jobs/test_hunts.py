@@ -105,6 +105,14 @@ def test_it_searches_under_the_given_rules(client: FlaskClient) -> None:
 
 
 @pytest.mark.slow
+def test_a_search_says_what_it_has_checked_and_what_is_lacking(client: FlaskClient) -> None:
+    outside = "NODE: chord\nMAX_NNB: 4\nTICKS: 40\nAT 0 DROP 0.5\n"
+    hunt = poll(has_ended, client, start(client, text=outside, seconds=0.1).job)
+    assert "eventually" in hunt.lacking
+    assert any(line.startswith("eventually: due in 0 of") for line in hunt.coverage)
+
+
+@pytest.mark.slow
 def test_it_ends_when_its_time_is_over(client: FlaskClient) -> None:
     job = start(client, seconds=0.1).job
     assert poll(has_ended, client, job).state == "done"

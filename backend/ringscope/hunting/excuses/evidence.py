@@ -19,6 +19,7 @@ from ringscope.events import (
 )
 from ringscope.history.properties.missing_writes import find_lost_write
 from ringscope.history.properties.property import DISTURBANCES, Disturbances
+from ringscope.hunting.lost_state import find_excess_loss
 from ringscope.hunting.violation import Violation
 from ringscope.protocol.ring import Ring
 from ringscope.scenario import Scenario
@@ -47,6 +48,11 @@ class Evidence:
             if type(event) in DISTURBANCES:
                 found.on_disturbance(event)
         return found
+
+    @cached_property
+    def excess_loss(self) -> int | None:
+        """The tick from which too many peers had lost their state; see `lost_state`."""
+        return find_excess_loss(self.scenario, self.events)
 
     @cached_property
     def group(self) -> "Group":

@@ -292,11 +292,10 @@ class GivenUp(KeyRisk):
 class HoldersCrashed(KeyRisk):
     """The last peer that had the key in its `store` has crashed, or the last of all peers.
 
-    Nothing is known of the quorums of a user's code, so only a later write ends this risk.
-    has_lost_disk: since the first operation on the key, a peer has come back without its disk.
+    Nothing is known of the quorums of a student's C++, so only a later write ends this risk.
     """
 
-    has_lost_disk = _is_lost = False
+    _is_lost = False
     _holders = 0
 
     def has_cause(self) -> bool:
@@ -317,13 +316,3 @@ class HoldersCrashed(KeyRisk):
         was_last = isinstance(event, PeerFailed) and self._holders > 0 and not held
         self._is_lost = was_last or (self.is_used and not presence.up)
         self._holders = len(held)
-        if isinstance(event, PeerStarted) and self.is_used and not event.keeps_store:
-            self.has_lost_disk |= presence.lives[event.peer].origin != "first"
-
-
-class NewestCrashed(HoldersCrashed):
-    """Like `HoldersCrashed`, and also if only older copies than the one a client saw are left."""
-
-    def has_cause(self) -> bool:
-        """See `KeyRisk.has_cause`."""
-        return super().has_cause() or self.copies.has_vanished

@@ -3,6 +3,9 @@
 For example, the link between peers 1 and 6 is cut from tick 30 to 60.  That excuses peer 1 for
 removing peer 6, until both have had time to recover.  It does not excuse peer 2 for removing peer
 3: to them the cut is no worse than a crash of peer 6, which any detector has to survive.
+
+A node that declares `delay` or `skew` promises to cope with that much, so a delay, a pause or a
+wrong clock is then no excuse for its own member lists.
 """
 
 from collections import defaultdict
@@ -10,11 +13,13 @@ from collections.abc import Iterator, Sequence
 from dataclasses import fields
 
 from ringscope.events import MembersRemoved, PeerFailed, PeerLeaving, PeerStarted
-from ringscope.faults.fault import NetworkFault
+from ringscope.faults.breaches import effect_of
+from ringscope.faults.fault import Fault, NetworkFault
 from ringscope.faults.peers import Skew
 from ringscope.history.properties.calm import recovery_ticks
 from ringscope.history.properties.obstacles import Obstacle
 from ringscope.hunting.excuses.evidence import Evidence
+from ringscope.nodes.assumptions import Assumptions
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.scenario import Scenario
 from ringscope.scenario.settings import ScenarioSettings
@@ -31,6 +36,7 @@ class Silences:
         self._run, self._patience = run, recovery_ticks(run.scenario)
         self._peers = [*run.disturbances.presence.lives]
         self._has_own_lists = run.scenario.membership == "NODE"
+        self._assumed = run.scenario.assumptions if self._has_own_lists else Assumptions()
         self._stops: list[int] = []
         self._starts: dict[int, list[int]] = defaultdict(list)  # by peer
         self._removals: dict[int, list[tuple[int, int]]] = defaultdict(list)  # ticks and observers
@@ -76,13 +82,26 @@ class Silences:
 
     def _faults(self, observer: int, member: int, tick: int) -> Iterator[int]:
         obstacles = self._obstacles(tick)
+        if self._is_delay_bounded(member, tick):
+            obstacles = [one for one in obstacles if _may_lose(one.incident.fault)]
         yield from (one.began for one in obstacles if one.is_between(observer, member))
         for one in self._run.disturbances.faults_in_force(tick - self._patience, tick):
-            if isinstance(one.fault, Skew) and one.peer in (observer, member):
+            is_unbounded = isinstance(one.fault, Skew) and self._assumed.skew is None
+            if is_unbounded and one.peer in (observer, member):
                 yield one.began
         of_links = [one for one in obstacles if isinstance(one.incident.fault, NetworkFault)]
         yield from self._isolating(observer, of_links)
         yield from self._isolating(member, of_links)
+
+    def _is_delay_bounded(self, member: int, tick: int) -> bool:
+        """Return whether the declared `delay` bounds the silence of `member` before `tick`.
+
+        It does not just after a restart, when the time that the peer was down adds to the delay.
+        """
+        if self._assumed.delay is None:
+            return False
+        first = tick - self._run.scenario.t_cleanup - self._assumed.delay
+        return not any(first <= start <= tick for start in self._starts[member][1:])
 
     def _isolating(self, peer: int, obstacles: Sequence[Obstacle]) -> Iterator[int]:
         """Yield when obstacles began that, together, keep `peer` from more than one other peer."""
@@ -91,6 +110,10 @@ class Silences:
             hindered.update(p for p in self._peers if p != peer and one.is_between(peer, p))
             if len(hindered) > 1:
                 yield one.began
+
+
+def _may_lose(fault: Fault | None) -> bool:
+    return fault is not None and bool(effect_of(fault).fate)
 
 
 def _is_hasty(scenario: Scenario) -> bool:

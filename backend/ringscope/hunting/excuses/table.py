@@ -26,6 +26,8 @@ from ringscope.scenario.rules import WITNESSES
 STORE_PROPERTIES = ("consistency", "durability")
 #: Properties that recover in time after the faults are over.
 RECOVERING_PROPERTIES = tuple(one.name for one in PROPERTIES if issubclass(one, LivenessProperty))
+#: The name for `lost_state`.  Programs know it by this name from `Coverage.excuses`.
+LOST_STATE = "lost-newest"
 
 #: Returns the tick from which a reason has held for a violation; None: it does not hold for it.
 Since: TypeAlias = Callable[[Evidence, Violation], int | None]
@@ -55,13 +57,9 @@ def _risk(kind: type[key_risks.KeyRisk], run: Evidence, broken: Violation) -> in
     return run.show(kind(run.scenario, broken.key), last).since_for(first)
 
 
-def _lost_holders(
-    kind: type[key_risks.HoldersCrashed], run: Evidence, broken: Violation
-) -> int | None:
-    first, last = run.critical_ticks(broken)
-    risk = run.show(kind(run.scenario, broken.key), last)
-    has_disk = run.scenario.capabilities.relies_on_disk and not risk.has_lost_disk
-    return None if has_disk else risk.since_for(first)
+def _lost_state(run: Evidence, broken: Violation) -> int | None:
+    since = run.excess_loss
+    return since if since is not None and since <= run.critical_ticks(broken)[1] else None
 
 
 def _second_quorum(run: Evidence, broken: Violation) -> int | None:
@@ -180,14 +178,14 @@ EXCUSES = {excuse.name: excuse for excuse in (
         _quorum_gap, is_of_key=True,
     ),
     Excuse(
-        "lost-newest", STORE_PROPERTIES, "all peers that had the newest copy had crashed",
-        "All peers that had {key} had crashed by tick {since}.",
-        partial(_lost_holders, key_risks.NewestCrashed), is_of_key=True,
+        LOST_STATE, STORE_PROPERTIES, "too many peers had lost their state",
+        "By tick {since}, more peers had lost their state than the node has to survive.",
+        _lost_state, is_of_key=True,
     ),
     Excuse(
         "lost-holders", ["consistency"], "all peers that had the key had crashed",
         "All peers that had {key} had crashed by tick {since}.",
-        partial(_lost_holders, key_risks.HoldersCrashed), is_of_key=True,
+        partial(_risk, key_risks.HoldersCrashed), is_of_key=True,
     ),
     Excuse(
         "active-fault", RECOVERING_PROPERTIES, "a fault was in the way to the end",

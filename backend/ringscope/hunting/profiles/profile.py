@@ -31,7 +31,7 @@ class SearchProfile:
     """
 
     unfit_classes: ClassVar[Collection[str]] = ()
-    excuses: ClassVar[Collection[str]] = ()
+    excuses: Collection[str] = ()
     is_unknown_code: ClassVar[bool] = True
     draws_timeouts: ClassVar[bool] = False
     crashes_within_steps: ClassVar[bool] = False
@@ -73,6 +73,21 @@ class SearchProfile:
         """
         return 9
 
+    def watch_ticks(self, number: int) -> int:
+        """Return for how long swarm schedule `number` goes on after liveness is due in its calm.
+
+        Only then can a condition show that it does not stay true.
+        """
+        return 0
+
+    def writes_after_calm(self) -> bool:
+        """Return whether clients also write at the end of a calm, to check progress."""
+        return False
+
+    def may_limit_lost_state(self) -> bool:
+        """Return whether a schedule checks less if its crashes exceed `max_lost_peers`."""
+        return False
+
     def crash(self, tick: int, peer: int) -> Fail:
         """Return the line with which a schedule crashes a peer."""
         return Fail(tick, peer)
@@ -100,6 +115,24 @@ class SearchProfile:
     def code_coverage(self, taken: frozenset[int]) -> CodeCoverage:
         """Return what the branches `taken` leave out of the user's code."""
         return CodeCoverage()
+
+    # --- the result of a search -----------------------------------------------------------------
+
+    def listed_properties(self) -> Collection[str]:
+        """Return the properties that the peers' author has named; a search has to check each."""
+        return ()
+
+    def advise_on_skipped(self, reason: str) -> str:
+        """Return what to declare so that schedules count which do not for `reason`, or ""."""
+        return ""
+
+    def advise_on_unchecked(self, name: str) -> str:
+        """Return what to declare for a property that no schedule has checked, or ""."""
+        return ""
+
+    def advise_on_tolerance(self) -> str:
+        """Return what to declare so that liveness is due while a peer is down, or ""."""
+        return ""
 
     # --- findings -------------------------------------------------------------------------------
 

@@ -10,13 +10,17 @@ from ringscope.events import AnyEvent, OperationEnded
 from ringscope.faults.fault import Fault
 from ringscope.faults.peers import Restart
 from ringscope.history.properties import judge_run
+from ringscope.history.properties.calm import recovery_ticks
 from ringscope.hunting.aimed import STORE_CLASSES
+from ringscope.hunting.excuses.table import LOST_STATE, OUTSIDE, STORE_PROPERTIES
+from ringscope.hunting.lost_state import crash_loses_state, max_lost_peers
 from ringscope.hunting.needs import Need, needs_of
 from ringscope.hunting.profiles.profile import SearchProfile
 from ringscope.hunting.violation import Violation
 from ringscope.nodes.branches.gaps import CodeCoverage, code_coverage
 from ringscope.nodes.branches.recorder import probing
 from ringscope.nodes.loading.code import NodeCode
+from ringscope.phrasing import join_words
 from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.with_node import scenario_of
 from ringscope.simulation.examination import ADVICE
@@ -29,14 +33,25 @@ RELIED_ON = (
 )  # fmt: skip
 #: A client that has timed out is played again with so many times its timeout.
 _PATIENCE = 20
+#: `no-member` and `not-promised` concern only the member lists that Ringscope keeps for a node.
+_EXCUSES = ("no-member", "silence", "not-promised", LOST_STATE)
+#: The properties that have to stay true, besides the node's own liveness conditions.
+_LASTING = frozenset({"completeness", "agreement", "replicas", "convergence"})
+#: A calm is watched for at most this many ticks, or else for twice the time to recover.
+_MAX_WATCH_TICKS = 300
 
 
 class PythonProfile(SearchProfile):
     """Nothing is known of its protocol, so most schedules are those of the swarm."""
 
     unfit_classes = STORE_CLASSES
-    excuses = ("active-fault", "no-member", "silence", "not-promised", "lost-newest")
     draws_timeouts = crashes_within_steps = True
+
+    def __init__(self, scenario: Scenario) -> None:
+        super().__init__(scenario)
+        # Under older rules, the properties do not know that lists are not due across a cut.
+        is_strict = self.offered.recovery.is_strict
+        self.excuses = _EXCUSES if is_strict else ("active-fault", *_EXCUSES)
 
     @property
     def _code(self) -> NodeCode:
@@ -47,6 +62,72 @@ class PythonProfile(SearchProfile):
         if (workload := self.offered.workload) and issubclass(workload.cls, Convergent):
             return 1
         return 3 if self.offered.eventualities else super().calm_period()
+
+    def watch_ticks(self, number: int) -> int:
+        """See `SearchProfile.watch_ticks`.
+
+        Every third calm is watched for as long as the scenario lasts, to see slow relapses.
+        """
+        scenario, has_conditions = self.scenario, bool(self.offered.eventualities)
+        if not has_conditions and _LASTING.isdisjoint(self.offered.properties or ()):
+            return 0
+        # The time to recover begins only when the last operation has timed out.
+        least = recovery_ticks(scenario) + scenario.operation_timeout + 2
+        if number % (3 * self.calm_period()) == 0:
+            return max(2 * least, min(scenario.ticks, _MAX_WATCH_TICKS))
+        return least if has_conditions else 0
+
+    def writes_after_calm(self) -> bool:
+        """Return False if a write may have to wait, since its timeout would prove nothing."""
+        may_wait = self.offered.may_block or self.offered.waiting
+        return "progress" in (self.offered.properties or ()) and not may_wait
+
+    def may_limit_lost_state(self) -> bool:
+        """See `SearchProfile.may_limit_lost_state`."""
+        has_data = not {*STORE_PROPERTIES}.isdisjoint(self.offered.properties or ())
+        return has_data and crash_loses_state(self.scenario)
+
+    def listed_properties(self) -> Collection[str]:
+        """See `SearchProfile.listed_properties`."""
+        return () if self._code.cls.properties is None else self.offered.properties or ()
+
+    def advise_on_skipped(self, reason: str) -> str:
+        """See `SearchProfile.advise_on_skipped`."""
+        scenario, assumed = self.scenario, self.scenario.assumptions
+        if reason == OUTSIDE:
+            return "Remove these lines, or drop the assumption with ALLOW."
+        if reason == LOST_STATE:
+            most = max_lost_peers(scenario, scenario.peers)
+            setting = "tolerates" if assumed.crashes is None else "crashes"
+            more = f"; a larger {setting} raises it" if most < scenario.peers - 1 else ""
+            return f"The limit is {most} of {scenario.peers} peers{more}."
+        missing = [name for name in ("loss", "delay", "skew") if name not in assumed.declared]
+        if reason == "silence" and missing and scenario.membership == "NODE":
+            names = join_words(["loss=False" if name == "loss" else name for name in missing])
+            return f"To check every removal, declare {names} in assumes."
+        return ""
+
+    def advise_on_unchecked(self, name: str) -> str:
+        """See `SearchProfile.advise_on_unchecked`."""
+        if name not in (self.offered.properties or ()):
+            return ""
+        advice = "If the node does not promise it, declare properties = [...] without it."
+        if name in ("replicas", "durability", "convergence"):
+            return f"Ringscope sees only the copies in self.store. {advice}"
+        return advice
+
+    def advise_on_tolerance(self) -> str:
+        """See `SearchProfile.advise_on_tolerance`."""
+        scenario = self.scenario
+        may_crash = scenario.assumptions.most_crashed(scenario.peers) and scenario.peers > 1
+        if self.offered.recovery.tolerates or not may_crash:
+            return ""
+        return "If it has to hold while a peer is down, declare tolerates = 1."
+
+    def may_shrink_to(self, variant: Scenario) -> bool:
+        """Return False if the group would lose a `reliable` peer, which the code may name."""
+        needed = max(variant.assumptions.reliable, default=0)
+        return variant.peers >= min(needed, self.scenario.peers)
 
     def handlers(self) -> Sequence[str]:
         """See `SearchProfile.handlers`."""
@@ -78,7 +159,7 @@ class PythonProfile(SearchProfile):
         """See `SearchProfile.advise`."""
         if self.offered.relies_on_disk:
             yield from self._advise_on_disk(seed, broken)
-        if broken.property == "progress" and broken.kind != "waiting-client":
+        if broken.property == "progress" and broken.kind not in ("waiting-client", "wrong-answer"):
             yield from self._advise_on_timeout(seed, broken)
 
     def repeat_advice(self) -> str:

@@ -43,7 +43,8 @@ def hunt_failures(
             shrinking=state.shrinking,
             findings=state.findings,
             lines=state.lines,
-            coverage=state.coverage.lines,
+            coverage=[*(check.text for check in state.coverage.checks), *state.coverage.lines],
+            lacking=state.coverage.lacking,
             code=state.coverage.code,
             # Cancelling kills this process, so the server has to have it beforehand.
             smallest=state.smallest() if state.smallest else None,

@@ -1,0 +1,201 @@
+"""Count, for each property, the schedules of a search that have really checked it.
+
+A search without a finding means little if liveness was never due, or if most schedules were outside
+the node's fault model.  So a search ends with these counts, and does not pass without any.
+"""
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+import msgspec
+
+from ringscope.history.properties.calm import recovery_ticks
+from ringscope.history.properties.nodes import FORMS_ADVICE, Code, Invariant, describe_unchanged
+from ringscope.history.properties.property import DueRecord
+from ringscope.hunting.excuses.table import LOST_STATE, REASONS
+from ringscope.hunting.profiles import profile_of
+from ringscope.phrasing import verb
+from ringscope.scenario import Scenario
+
+#: The reason for a history that the checker of consistency could not decide.
+TOO_HARD = "too-hard"
+_TOO_HARD_CLAUSE = "too many operations were concurrent or without an answer"
+_LOST_STATE_CLAUSE = "checking stopped when too many peers had lost their state"
+_TOO_HARD_ADVICE = "With fewer operations in a schedule, more are checked."
+_PAUSE_WARNING = (
+    "Warning: in {count}, it was false only because of a paused peer, which does not count. To "
+    "check paused peers too, give the method a second parameter named paused."
+)
+
+
+class RunCheck(NamedTuple):
+    """What one run has shown about one property.
+
+    Attributes:
+        name: The property.
+        is_checked: The run has violated the property, or could have.
+        is_violated: The run has violated it, and no exemption applies.
+        skipped_for: If the run does not count in full, the name of the reason: a key of
+            `REASONS`, or `TOO_HARD`.
+        lack: If the run gave the property nothing to check, a sentence on what was missing.
+        due: For liveness, whether the run has reached the deadline.
+    """
+
+    name: str
+    is_checked: bool = False
+    is_violated: bool = False
+    skipped_for: str = ""
+    lack: str = ""
+    due: DueRecord | None = None
+
+
+@dataclass
+class _Counts:
+    """The numbers of runs for one property; `with_peer_down` is None if that does not matter."""
+
+    checked: int = 0
+    violated: int = 0
+    relapsed: int = 0
+    with_peer_down: int | None = None
+    skipped: Counter[str] = field(default_factory=Counter)
+    lack: str = ""
+    has_deadline: bool = False
+
+    def add(self, later: "_Counts") -> None:
+        self.checked += later.checked
+        self.violated += later.violated
+        self.relapsed += later.relapsed
+        if later.with_peer_down is not None:
+            self.with_peer_down = (self.with_peer_down or 0) + later.with_peer_down
+        self.skipped += later.skipped
+        self.lack = self.lack or later.lack
+        self.has_deadline |= later.has_deadline
+
+
+class CheckCounter:
+    """Adds up the `RunCheck`s of many runs.
+
+    Attributes:
+        paused_runs: The runs in which an invariant was true only without a paused peer.
+    """
+
+    def __init__(self) -> None:
+        self.counts: dict[str, _Counts] = {}
+        self.paused_runs = 0
+
+    def add_run(self, checks: Iterable[RunCheck]) -> None:
+        """Count one run."""
+        for check in checks:
+            counts = self.counts.setdefault(check.name, _Counts())
+            counts.checked += check.is_checked
+            counts.violated += check.is_violated
+            counts.lack = counts.lack or check.lack
+            if check.skipped_for:
+                counts.skipped[check.skipped_for] += 1
+            if (due := check.due) is not None:
+                counts.has_deadline = True
+                counts.relapsed += due.has_relapsed
+                if due.had_peer_down is not None:
+                    counts.with_peer_down = counts.with_peer_down or 0
+                    counts.with_peer_down += check.is_checked and due.had_peer_down
+
+    def add(self, later: "CheckCounter") -> None:
+        """Add the counts of later runs."""
+        for name, counts in later.counts.items():
+            self.counts.setdefault(name, _Counts()).add(counts)
+        self.paused_runs += later.paused_runs
+
+
+class PropertyCheck(msgspec.Struct, frozen=True):
+    """How often a search has checked the property `name`.
+
+    Attributes:
+        checked: The schedules that violated the property, or could have.  For liveness, these
+            are the schedules that stayed free of faults until the deadline.
+        violated: The schedules that violated it.
+        skipped: By the name of the reason, the schedules that do not count in full, mostly because
+            they were outside the fault model.
+        text: All this in sentences, with any warning and with what to declare to check more.
+    """
+
+    name: str
+    checked: int
+    violated: int
+    skipped: Mapping[str, int]
+    text: str
+
+
+def summarize_checks(
+    scenario: Scenario, counter: CheckCounter, schedules: int, unchanged: Sequence[str]
+) -> list[PropertyCheck]:
+    """Return the result for each property, after this number of `schedules` around `scenario`.
+
+    Args:
+        unchanged: The invariants that read nothing that has changed in any schedule.
+    """
+    checks = []
+    for name, counts in counter.counts.items():
+        sentences = [_describe_counts(name, counts, schedules)]
+        sentences += _advise(scenario, name, counts, schedules)
+        if name == Invariant.name and counter.paused_runs:
+            sentences.append(_PAUSE_WARNING.format(count=f"{counter.paused_runs:,}"))
+        if name == Invariant.name and unchanged:
+            sentences.append(describe_unchanged(unchanged, " in any schedule"))
+        skipped, text = dict(counts.skipped.most_common()), " ".join(sentences)
+        checks.append(PropertyCheck(name, counts.checked, counts.violated, skipped, text))
+    return checks
+
+
+def find_lacking(checks: Sequence[PropertyCheck], required: Iterable[str]) -> list[str]:
+    """Return the properties that were never checked, and that a search cannot pass without.
+
+    These are the `required` ones.  If nothing but *code* was checked, they are all the others.  A
+    node without any other property can only be checked for exceptions, and passes by that.
+    """
+    never = [check.name for check in checks if not check.checked]
+    checked = {check.name for check in checks if check.checked}
+    if checked <= {Code.name}:
+        return never
+    # These two may have no copies to compare, but a client would then notice their violation.
+    covered = {"durability", "convergence"} if "consistency" in checked else set()
+    return [name for name in never if name in {*required} - covered]
+
+
+def _describe_counts(name: str, counts: _Counts, schedules: int) -> str:
+    how = "due" if counts.has_deadline else "checked"
+    noun = verb(schedules, "schedule", "schedules")
+    text = f"{name}: {how} in {counts.checked:,} of {schedules:,} {noun}"
+    if counts.with_peer_down is not None and counts.checked:
+        text += f" ({counts.with_peer_down:,} with a peer down)"
+    if counts.violated:
+        text += f", and violated in {counts.violated:,}"
+    clauses = {**REASONS, TOO_HARD: _TOO_HARD_CLAUSE, LOST_STATE: _LOST_STATE_CLAUSE}
+    skipped = (f"in {count:,}, {clauses[reason]}" for reason, count in counts.skipped.most_common())
+    return f"{'; '.join([text, *skipped])}."
+
+
+def _advise(scenario: Scenario, name: str, counts: _Counts, schedules: int) -> Iterator[str]:
+    """Yield the warnings for a property, and how it can be checked in more schedules."""
+    profile = profile_of(scenario)
+    if counts.relapsed:
+        yield (
+            f"Warning: in {counts.relapsed:,}, a condition became false again without a fault. "
+            f"{FORMS_ADVICE}"
+        )
+    if counts.violated:
+        return
+    if not counts.checked and counts.skipped.total() < schedules:
+        if counts.lack:
+            yield counts.lack
+        if counts.has_deadline:
+            ticks = recovery_ticks(scenario)
+            yield f"It is due only after {ticks} ticks without a fault; a larger TICKS may help."
+        if advice := profile.advise_on_unchecked(name):
+            yield advice
+    for reason in counts.skipped:
+        if advice := _TOO_HARD_ADVICE if reason == TOO_HARD else profile.advise_on_skipped(reason):
+            yield advice
+    if counts.with_peer_down == 0 and (advice := profile.advise_on_tolerance()):
+        yield advice
