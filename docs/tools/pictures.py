@@ -280,10 +280,10 @@ def store(studio: Studio) -> None:
 
 
 def lock(studio: Studio) -> None:
-    """Two owners hold the lock."""
+    """The lock forgets its holder."""
     studio.file_of("lock", "mutex.py")
     node = studio.file_of("lock", "lock.py")
-    _open_finding(studio, node, "tab=history&tick=13")
+    _open_finding(studio, node, "tab=history&tick=15")
     studio.page.wait_for_timeout(3000)
     studio.save("lock")
 
