@@ -241,6 +241,35 @@ def test_copies_may_expire_after_each_write():
     assert verdict_of("convergence", Expires, *writes).violated_at is None
 
 
+class Numbers(rs.Node):
+    """Stores `(version, number)`, in which Ringscope does not recognise the client's value."""
+
+    workload = "lin-kv"
+    properties = ("replicas",)
+
+    def write(self, client, key, value):
+        self.send(self.replicas(key), "copy", key=key, entry=(self.now, value))
+        self.reply(client)
+
+    def read(self, client, key):
+        self.reply(client, self.store[key][1])
+
+    def on_copy(self, sender, key, entry):
+        self.store[key] = entry
+
+
+class StaleNumbers(Numbers):
+    def on_copy(self, sender, key, entry):
+        if self.id != self.replicas(key)[0] or key not in self.store:
+            self.store[key] = entry
+
+
+@pytest.mark.parametrize(("node", "standing"), [(Numbers, "holds"), (StaleNumbers, "violated")])
+def test_replicas_with_equal_entries_have_the_same_version(node, standing):
+    writes = "30 WRITE tea 1 VIA 1", "40 WRITE tea 2 VIA 1"
+    assert verdict_of("replicas", node, *writes).standing == standing
+
+
 class Private(Spreads):
     def start(self):
         self.data = {}

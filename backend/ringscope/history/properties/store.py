@@ -94,23 +94,27 @@ class Replicas(LivenessProperty):
         replicas = copies.replica_set(key)
         if not replicas:  # the holders wait to be admitted, so no peer is a member
             return True
-        if len(held) != len(replicas) or any(held.get(peer) != newest for peer in replicas):
+        if len(held) != len(replicas) or self._newest_holders(key) != {*replicas}:
             return False
         self._placed.add(key)
         return True
 
+    def _newest_holders(self, key: str) -> set[int]:
+        """Return the peers that have the newest copy of `key`."""
+        copies = self.context.copies
+        newest = copies.newest(key)
+        return {peer for peer, copy in copies.held[key].items() if copy == newest}
+
     def _misplacement(self, key: str) -> str:
         """Return where `key` belongs, and which peers have it instead."""
         copies = self.context.copies
-        newest, held = copies.newest(key), copies.held[key]
-        replicas = sorted(copies.replica_set(key))
-        holders = sorted(peer for peer, copy in held.items() if copy == newest)
+        replicas, holders = sorted(copies.replica_set(key)), sorted(self._newest_holders(key))
         text = f"Key {key} belongs to {phrasing.peer_list(replicas, _NAMED)}, but "
         if holders != replicas:
             only = "only " if set(holders) < set(replicas) else ""
             have = phrasing.verb(len(holders))
             return f"{text}{only}{phrasing.peer_list(holders, _NAMED)} {have} its newest version"
-        stale = sorted(peer for peer, copy in held.items() if copy != newest)
+        stale = sorted(copies.held[key].keys() - holders)
         have = phrasing.verb(len(stale))
         return f"{text}{phrasing.peer_list(stale, _NAMED)} still {have} an old copy"
 
