@@ -186,6 +186,9 @@ def _advise(scenario: Scenario, name: str, counts: _Counts, schedules: int) -> I
         )
     if counts.violated:
         return
+    for reason in counts.skipped:
+        if advice := _TOO_HARD_ADVICE if reason == TOO_HARD else profile.advise_on_skipped(reason):
+            yield advice
     if not counts.checked and counts.skipped.total() < schedules:
         if counts.lack:
             yield counts.lack
@@ -193,9 +196,6 @@ def _advise(scenario: Scenario, name: str, counts: _Counts, schedules: int) -> I
             ticks = recovery_ticks(scenario)
             yield f"It is due only after {ticks} ticks without a fault; a larger TICKS may help."
         if advice := profile.advise_on_unchecked(name):
-            yield advice
-    for reason in counts.skipped:
-        if advice := _TOO_HARD_ADVICE if reason == TOO_HARD else profile.advise_on_skipped(reason):
             yield advice
     if counts.with_peer_down == 0 and (advice := profile.advise_on_tolerance()):
         yield advice

@@ -182,6 +182,9 @@
   .advice {
     font-weight: 400;
   }
+  ul li + li {
+    margin-top: 0.25rem;
+  }
   ol {
     --gap: 0.75rem;
   }
