@@ -14,6 +14,7 @@ from tests.cli.conftest import Invoke
 from tests.cli.conftest import invoke as invoke
 from tests.cpp.conftest import SOLUTION, edited, line_of
 from tests.server.conftest import application
+from tests.waiting import wait_until
 
 import ringscope as rs
 from ringscope.nodes.loading.code import LOADED
@@ -119,12 +120,17 @@ def test_a_server_builds_at_each_save_and_keeps_old_versions(tmp_path: Path) -> 
         before = client.get(f"/api/runs/{run['id']}/snapshot?tick=110").json
         assert [(one["key"], len(one["holders"])) for one in before["keys"]] == [("coffee", 3)]
 
+        # The server's watcher may see a save first, and the last version counts while it compiles.
+        def error():
+            [file] = client.get("/api/files").json["files"]
+            return file["error"]
+
         edited(folder, "MP1Node.cpp", "TREMOVE = 20;", "TREMOVE = 200")
-        [file] = client.get("/api/files").json["files"]
-        assert re.match(r"MP1Node.cpp:\d: expected", file["error"])
+        assert re.match(r"MP1Node.cpp:\d: expected", wait_until(error, "the build has failed"))
         assert client.post(f"/api/runs/{run['id']}/renew").json["id"] == run["id"]
 
         edited(folder, "MP1Node.cpp", "TREMOVE = 200", "TREMOVE = 200;")
+        wait_until(lambda: not error(), "the build has succeeded")
         new = client.post(f"/api/runs/{run['id']}/renew").json
         assert new["node"]["reference"] != run["node"]["reference"]
     del LOADED[run["node"]["reference"]]
