@@ -242,32 +242,57 @@ def test_copies_may_expire_after_each_write():
 
 
 class Numbers(rs.Node):
-    """Stores `(version, number)`, in which Ringscope does not recognise the client's value."""
+    """Stores `(version, number)`, in which Ringscope does not recognise the client's value.
+
+    It sends its copies from `tick`, so they belong to no operation either.
+    """
 
     workload = "lin-kv"
     properties = ("replicas",)
 
+    def start(self):
+        self.unsent = []
+
     def write(self, client, key, value):
-        self.send(self.replicas(key), "copy", key=key, entry=(self.now, value))
+        self.unsent.append((key, (self.now, value)))
         self.reply(client)
 
     def read(self, client, key):
         self.reply(client, self.store[key][1])
 
+    def tick(self):
+        while self.unsent:
+            key, entry = self.unsent.pop()
+            self.send(self.replicas(key), "copy", key=key, entry=entry)
+
     def on_copy(self, sender, key, entry):
         self.store[key] = entry
 
 
-class StaleNumbers(Numbers):
+class StaleAtPeer1(Numbers):
     def on_copy(self, sender, key, entry):
-        if self.id != self.replicas(key)[0] or key not in self.store:
+        if self.id != 1 or key not in self.store:
             self.store[key] = entry
 
 
-@pytest.mark.parametrize(("node", "standing"), [(Numbers, "holds"), (StaleNumbers, "violated")])
-def test_replicas_with_equal_entries_have_the_same_version(node, standing):
-    writes = "30 WRITE tea 1 VIA 1", "40 WRITE tea 2 VIA 1"
-    assert verdict_of("replicas", node, *writes).standing == standing
+NUMBER_WRITES = "30 WRITE tea 1 VIA 1", "40 WRITE tea 2 VIA 1"
+
+
+def test_replicas_with_equal_entries_have_the_same_version():
+    assert verdict_of("replicas", Numbers, *NUMBER_WRITES).standing == "holds"
+
+
+def test_replica_with_an_older_entry_is_stale():
+    verdict = verdict_of("replicas", StaleAtPeer1, *NUMBER_WRITES)
+    assert verdict.standing == "violated"
+    assert "only peers 2 and 3 have its newest version" in verdict.text
+
+
+def test_why_names_all_peers_with_the_newest_entry():
+    lines = "".join(f"AT {line}\n" for line in NUMBER_WRITES)
+    scenario = rs.load(f"MAX_NNB: 3\nTICKS: 200\nSTARTS_PER_TICK: 3\n{lines}", node=StaleAtPeer1)
+    why = WhyProperty("replicas").answer(RunInputs.of(scenario).rerun())
+    assert "Peers 2 and 3 have '(40, 2)', the newest copy of key tea, and peer 1 does" in str(why)
 
 
 class Private(Spreads):

@@ -76,9 +76,14 @@ class KeyCopies:
         if not stored:
             raise QueryError(f"no peer stored the key {key[:40]!r} in the first {last + 1} ticks")
         self._newest = newest = max(stored, key=lambda one: one.version)
-        self._holders = {one.peer: one.tick for one in stored if one.version == newest.version}
+        versions = {newest.version}
+        if rerun.scenario.capabilities.recovery.is_strict:
+            # As in the property replicas, equal copies are the same whatever their versions.
+            latest = {one.peer: one for one in stored}.values()
+            versions |= {one.version for one in latest if one.value == newest.value}
+        self._holders = {one.peer: one.tick for one in stored if one.version in versions}
         held = copies.held.get(key, {})
-        have = sorted(peer for peer, copy in held.items() if copy[0] == newest.version)
+        have = sorted(peer for peer, copy in held.items() if copy[0] in versions)
         running = [at + 1 for at, is_up in enumerate(membership.up) if is_up]
         due = copies.replica_set(key) if rerun.scenario.capabilities.uses_ring else running
         lacking = sorted({*due} - {*have}) if newest.value is not None else []
