@@ -9,15 +9,15 @@ from hypothesis import strategies as st
 
 from ringscope.actions.operations import OperationKind
 from ringscope.events import Outcome
-from ringscope.history.properties import order_search as linearization
 from ringscope.history.properties.linearizability import (
     LinearizabilityMonitor,
     calls_as_of,
     check_history,
 )
 from ringscope.history.properties.single_copy import STORE_MODEL, Call
-from ringscope.workloads import Store
+from ringscope.workloads import Store, linearizable
 from ringscope.workloads.declared import DeclaredWorkload
+from ringscope.workloads.shipped import OPAQUE_KINDS
 
 # --- comparison with a simple search --------------------------------------------------------------
 
@@ -42,6 +42,7 @@ class Richer(Store):
 @pytest.fixture(scope="module", autouse=True)
 def _richer_model() -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch:
+        patch.setitem(OPAQUE_KINDS, Richer, OPAQUE_KINDS[Store])
         for name, value in vars(DeclaredWorkload(Richer, ())).items():
             patch.setattr(STORE_MODEL, name, value)
         yield
@@ -139,7 +140,7 @@ def test_the_monitor_finds_a_contradiction_with_the_result_that_causes_it(
         for call in calls_as_of(calls, now):
             if now in (call.started, call.ended):
                 monitor.add_call(call)
-        if found := monitor.contradiction(now):
+        if found := monitor.contradiction():
             since, text = now, found.text
             break
     result = check_history("k", calls)
@@ -351,13 +352,18 @@ def test_many_timeouts_do_not_multiply_the_orders(monkeypatch: pytest.MonkeyPatc
         lines.append(
             f"{tick + 5}-{tick + 7} VIA 2 read {number - number % 15 if number > 14 else 'v0'}"
         )
-    monkeypatch.setattr(linearization, "MAX_STEPS", 3000)
+    monkeypatch.setattr(linearizable, "MAX_STEPS", 3000)
     assert check_history("k", history("\n".join(lines))).since is None
 
 
 def test_a_history_that_is_too_hard_to_check_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(linearization, "MAX_STEPS", 3)
-    calls = "\n".join(f"10-{20 + peer} VIA {peer} create {peer}" for peer in range(1, 5))
+    for limit in ("MAX_STEPS", "_FEW_STEPS", "_STEPS_PER_ANSWER"):
+        monkeypatch.setattr(linearizable, limit, 0)
+    calls = "\n".join(f"10-{20 + peer} VIA {peer} create {peer}" for peer in range(1, 6))
     result = check_history("k", history(calls))
-    assert (result.order, result.misplaced, result.since) == ((), (), 21)
-    assert result.text.startswith("There were too many concurrent operations")
+    assert (result.order, result.misplaced, result.since) == ((), (), 22)
+    assert result.text == (
+        "From tick 22 on, the answers about key k are not checked, because the operations have too "
+        "many possible orders. At tick 10, 5 operations overlapped: “create 1”, “create 2”, "
+        "“create 3” and 2 more. Start fewer operations on one object at the same time."
+    )

@@ -1,5 +1,6 @@
-"""The check against a sequential model agrees with trying all orders, and with the store's."""
+"""The check against a sequential model agrees with trying all orders, and its reasons are true."""
 
+import re
 from collections import deque
 from copy import deepcopy
 from dataclasses import dataclass, replace
@@ -10,12 +11,14 @@ import pytest
 import ringscope as rs
 from ringscope.history.properties.linearizability import check_history
 from ringscope.history.properties.single_copy import Call
-from ringscope.workloads import LinKv, Operation, Store
+from ringscope.workloads import LinKv, Operation, Store, linearizable
 from ringscope.workloads.answers import answer_text
-from ringscope.workloads.checker import Conditions, TooHardError
+from ringscope.workloads.checker import Conditions, TooHardError, describe_too_hard
 from ringscope.workloads.declared import DeclaredWorkload
 from ringscope.workloads.linearizable import Linearizable
 from ringscope.workloads.model_states import ModelStates
+from ringscope.workloads.order_search import OrderSearch
+from ringscope.workloads.shipped import WORKLOADS, UniqueIds
 from ringscope.workloads.workload import RefusedError
 
 
@@ -28,6 +31,17 @@ class Queue(rs.Workload):
 
     def dequeue(self):
         return self.items.popleft() if self.items else None
+
+
+class Log(rs.Workload):
+    def start(self):
+        self.entries = []
+
+    def append(self, entry) -> None:
+        self.entries.append(entry)
+
+    def read(self):
+        return self.entries
 
 
 @dataclass(slots=True)
@@ -94,10 +108,11 @@ def history(workload, random, size, wrong=0.0, lost=0.2, values=2, ticks=None):
     return [one for _, one in planned]
 
 
-def first_mistake(workload, operations):
+def check(workload, operations):
+    """Return the checker, and its first wrong operation with the mistake, or None for both."""
     checker, running = Linearizable(workload), {}
     moments = [(one.started, 0, one.number, one) for one in operations]
-    moments += [(one.ended, 1, one.number, one) for one in operations]
+    moments += [(one.ended, 1, one.number, one) for one in operations if one.ended is not None]
     for _, is_end, number, one in sorted(moments):
         if not is_end:
             running[number] = replace(one, ended=None, outcome=None, text="null")
@@ -106,8 +121,23 @@ def first_mistake(workload, operations):
         seen = running[number]
         seen.ended, seen.outcome, seen.text = one.ended, one.outcome, one.text
         if mistake := checker.end(seen, Conditions(None, lambda *_: True, 50)):
-            return mistake
-    return None
+            return checker, one, mistake
+    return checker, None, None
+
+
+def first_mistake(workload, operations):
+    return check(workload, operations)[2]
+
+
+def known_before(operations, last):
+    """Return the other operations as they were known just before the answer to `last`."""
+    return [
+        one
+        if (one.ended, one.number) < (last.ended, last.number)
+        else replace(one, ended=None, outcome=None)
+        for one in operations
+        if one.started <= last.ended and one is not last
+    ]
 
 
 def has_order(workload, model, left):
@@ -123,20 +153,124 @@ def has_order(workload, model, left):
     return False
 
 
+def assert_explains(workload, operations, order):
+    by_number = {one.number: one for one in operations}
+    assert len({*order}) == len(order)
+    assert {one.number for one in operations if one.is_answered} <= {*order}
+    model, latest_start = workload.new_model(), 0
+    for one in map(by_number.get, order):
+        model, result = apply(workload, model, one)
+        assert not one.is_answered or result == (one.outcome, one.text)
+        assert not one.is_answered or one.ended >= latest_start
+        latest_start = max(latest_start, one.started)
+
+
+#: Each shipped workload whose methods are a model, and the kinds of models that users write.
+MODELS = [*(cls for cls in WORKLOADS.values() if cls is not UniqueIds), Queue, Log, Reentrant]
+
+
+def small_histories(cls, count):
+    workload = DeclaredWorkload(cls, ())
+    for seed in range(count):
+        values, ticks = (2, 5, 0)[seed % 3], (6, 16)[seed % 2]
+        yield workload, history(workload, Random(seed), 7, 0.7, 0.25, values, ticks)
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize("cls", [LinKv, Queue, Reentrant])
-def test_it_agrees_with_trying_every_order(cls):
-    workload, verdicts = DeclaredWorkload(cls, ()), []
+@pytest.mark.parametrize("cls", MODELS)
+@pytest.mark.parametrize("has_quick_attempts", [True, False])
+def test_verdict_and_order_agree_with_trying_every_order(cls, has_quick_attempts, monkeypatch):
+    if not has_quick_attempts:  # otherwise small histories never reach the later stages
+        monkeypatch.setattr(linearizable, "_FEW_STEPS", 0)
+        monkeypatch.setattr(linearizable, "_STEPS_PER_ANSWER", 0)
+    violations = 0
+    for workload, operations in small_histories(cls, 200):
+        checker, wrong, _ = check(workload, operations)
+        if wrong:
+            violations += 1
+            before = known_before(operations, wrong)
+            assert_explains(workload, [*before, replace(wrong, outcome=None)], checker.order())
+            assert not has_order(workload, workload.new_model(), [*before, wrong])
+        else:
+            assert_explains(workload, operations, checker.order())
+    assert 5 < violations < 195
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("cls", MODELS)
+def test_the_answer_that_an_explanation_demands_passes_the_check(cls):
+    workload, substituted = DeclaredWorkload(cls, ()), 0
     for seed in range(150):
-        operations = history(workload, Random(seed), 7, wrong=0.6, ticks=16)
-        verdicts.append(has_order(workload, workload.new_model(), operations))
-        assert (first_mistake(workload, operations) is None) == verdicts[-1], seed
-    assert 5 < sum(verdicts) < 145
+        operations = history(workload, Random(seed), 14, wrong=0.5, values=4, ticks=30)
+        _, wrong, mistake = check(workload, operations)
+        if not wrong:
+            continue
+        demand = re.search(r"the model demands (?:the answer )?(.*)\.$", mistake.reason)[1]
+        outcome = "failure" if demand == "a refusal" else "success"
+        text = "null" if demand in ("a refusal", "success", "None") else demand
+        corrected = replace(wrong, outcome=outcome, text=text)
+        assert first_mistake(workload, [*known_before(operations, wrong), corrected]) is None, seed
+        substituted += 1
+    assert substituted > 20
+
+
+def operations_of(*rows):
+    """Return operations from tuples of the start, the end, the request and perhaps the answer."""
+    found = []
+    for number, (started, ended, request, *answer) in enumerate(rows, 1):
+        kind, *words = request.split()
+        outcome = None if ended is None else "success"
+        text = answer_text(*answer) if answer else "null"
+        arguments = tuple(map(int, words))
+        found.append(Operation(number, kind, arguments, request, 1, started, ended, outcome, text))
+    return found
+
+
+@pytest.mark.parametrize(
+    ("last", "ending"),
+    [
+        (1, "after that the model demands the answer 1."),
+        (2, "after that and “write 2” the model demands the answer 2."),
+        (4, "after that and 3 more changes, up to “write 4”, the model demands the answer 4."),
+    ],
+)
+def test_a_stale_read_is_told_the_newest_value(last, ending):
+    writes = [(10 * value, 10 * value + 2, f"write {value}") for value in range(last + 1)]
+    mistake = first_mistake(
+        DeclaredWorkload(LinKv, ()), operations_of(*writes, (60, 62, "read", 0))
+    )
+    assert mistake.reason == f"Peer 1 confirmed “write 1” at tick 12, and {ending}"
+
+
+class Register(LinKv):
+    """A user's model, of which the checker knows nothing special."""
+
+
+@pytest.mark.parametrize("cls", [LinKv, Register])
+@pytest.mark.parametrize("first_write_ends", [12, None])
+def test_a_stale_read_after_many_overlapping_operations_is_wrong(cls, first_write_ends):
+    crowd = [(20, 22, f"write {value}") for value in range(1, 21)]
+    crowd += [(20, 22, "read", value) for value in range(1, 21)]
+    before = [(10, first_write_ends, "write 0"), (14, 16, "read", 0)]
+    operations = operations_of(*before, *crowd, (60, 62, "read", 0))
+    assert check(DeclaredWorkload(cls, ()), operations)[1] is operations[-1]
+
+
+@pytest.mark.parametrize("count", [8, 30])
+def test_a_read_shows_the_order_of_many_concurrent_appends(count):
+    entries = Random(count).sample(range(count), count)
+    appends = [(10, 12, f"append {entry}") for entry in range(count)]
+    operations = operations_of(*appends, (20, 22, "read", entries))
+    checker, wrong, _ = check(DeclaredWorkload(Log, ()), operations)
+    assert (wrong, checker.order()) == (None, [*(entry + 1 for entry in entries), count + 1])
 
 
 @pytest.mark.slow
-def test_the_model_of_the_store_agrees_with_the_check_of_the_store():
-    workload, verdicts = DeclaredWorkload(Store, ()), []
+def test_interchanging_unread_values_changes_no_verdict_of_the_store():
+    class Unknown(Store):
+        """The same model, but the checker does not know that unread values are interchangeable."""
+
+    workload, verdicts = DeclaredWorkload(Unknown, ()), []
     for seed in range(120):
         operations = history(workload, Random(seed), 25, wrong=0.2, values=9, ticks=60)
         calls = [
@@ -160,59 +294,57 @@ def test_usual_histories_with_lost_operations_are_not_too_hard(cls):
         assert first_mistake(workload, operations) is None
 
 
-def test_the_work_grows_with_the_length_of_a_history(monkeypatch):
-    workload, steps, step = DeclaredWorkload(LinKv, ()), [], Linearizable._step
-    monkeypatch.setattr(Linearizable, "_step", lambda *given: steps.append(0) or step(*given))
-    operations = history(workload, Random(1), 2000, lost=0, values=5, ticks=4000)
-    assert first_mistake(workload, operations) is None
-    assert len(steps) < 20 * len(operations)
-
-
-def test_what_is_too_hard_is_not_called_right_or_wrong(monkeypatch):
-    monkeypatch.setattr("ringscope.workloads.linearizable.MAX_WORK", 2000)
-    lost = [Operation(n, "enqueue", (n,), f"enqueue {n}", 1, 0, 1, "timeout") for n in range(1, 30)]
-    invented = Operation(30, "dequeue", (), "dequeue", 1, 5, 6, "success", "99")
-    with pytest.raises(TooHardError):
-        first_mistake(DeclaredWorkload(Queue, ()), [*lost, invented])
-
-
-@pytest.mark.slow
-def test_writes_of_values_that_no_one_reads_do_not_make_a_history_hard(monkeypatch):
-    """Without merging them, 1,024 sets of these writes would have to be ruled out."""
-    monkeypatch.setattr("ringscope.workloads.linearizable.MAX_WORK", 5000)
-    writes = [Operation(n, "write", (n,), f"write {n}", 1, 0, 4, "success") for n in range(1, 11)]
-    reads = [
-        Operation(20 + n, "read", (), "read", 1, 9 * n, 9 * n, "success", f"{n}") for n in (1, 2)
-    ]
+def test_the_work_grows_with_the_length_of_a_history():
     workload = DeclaredWorkload(LinKv, ())
-    assert first_mistake(workload, [*writes, reads[0]]) is None
-    assert first_mistake(workload, [*writes, *reads]) is not None
+    operations = history(workload, Random(1), 2000, lost=0, values=0, ticks=4000)
+    checker, wrong, _ = check(workload, operations)
+    assert wrong is None
+    assert checker._states.runs < 3 * len(operations)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("cls", [LinKv, Store])
-def test_the_search_among_merged_states_agrees_with_trying_every_order(cls, monkeypatch):
-    reorder = Linearizable._reorder
+def test_what_is_too_hard_names_the_overlapping_operations_and_what_to_do(monkeypatch):
+    monkeypatch.setattr(linearizable, "MAX_STEPS", 2000)
+    operations = operations_of(
+        *((n, 40, f"enqueue {n}") for n in range(1, 30)), (50, 52, "dequeue", 99)
+    )
+    for lost in operations[:-1]:
+        lost.outcome = "timeout"
+    with pytest.raises(TooHardError) as raised:
+        check(DeclaredWorkload(Queue, ()), operations)
+    assert describe_too_hard("the queue", 52, raised.value.overlap) == (
+        "From tick 52 on, the answers about the queue are not checked, because the operations have "
+        "too many possible orders. At tick 50, 30 operations overlapped: “enqueue 1”, “enqueue 2”, "
+        "“enqueue 3” and 27 more. 29 of them got no answer, so they may take effect at any later "
+        "time. Send fewer operations while peers cannot answer, or let the node retry them."
+    )
 
-    def only_merged(self, kept, new, is_choosy, merges=False):
-        if not merges:
-            raise TooHardError
-        return reorder(self, kept, new, is_choosy, merges)
 
-    monkeypatch.setattr(Linearizable, "_reorder", only_merged)
-    workload, verdicts = DeclaredWorkload(cls, ()), []
-    for seed in range(100):
-        operations = history(workload, Random(seed), 7, wrong=0.9, values=5, ticks=18)
-        verdicts.append(has_order(workload, workload.new_model(), operations))
-        assert (first_mistake(workload, operations) is None) == verdicts[-1], seed
-    assert 5 < sum(verdicts) < 97
+def test_writes_of_values_that_no_one_reads_do_not_make_a_history_hard(monkeypatch):
+    """Without grouping them, a million sets of these writes would have to be ruled out."""
+    monkeypatch.setattr(linearizable, "MAX_STEPS", 20_000)
+    monkeypatch.setattr(OrderSearch, "is_impossible", lambda *_: False)
+    writes = [(0, 4, f"write {value}") for value in range(1, 21)]
+    reads = [(9 * value, 9 * value, "read", value) for value in (1, 2)]
+    workload = DeclaredWorkload(LinKv, ())
+    assert first_mistake(workload, operations_of(*writes, reads[0])) is None
+    assert first_mistake(workload, operations_of(*writes, *reads)) is not None
+
+
+def test_a_wrong_answer_counts_as_no_answer_afterwards():
+    rows = (0, 2, "enqueue 1"), (4, 6, "enqueue 2"), (8, 10, "dequeue", 7), (12, 14, "dequeue", 2)
+    *before, last = operations_of(*rows)
+    checker, wrong, _ = check(DeclaredWorkload(Queue, ()), before)
+    checker.begin(last)
+    assert (wrong.number, checker.check(last), checker.order()) == (3, None, [1, 2, 3, 4])
 
 
 def test_few_states_of_a_long_queue_are_kept_and_the_others_come_back():
     workload = DeclaredWorkload(Queue, ())
     states, passed = ModelStates(workload, workload.new_model()), [0]
     for n in range(1, 1001):
-        passed.append(states.apply(passed[-1], Operation(n, "enqueue", (n,), "", 1, n))[1])
+        passed.append(states.apply(passed[-1], Operation(n, "enqueue", (n,), f"{n}", 1, n))[1])
     assert len(states._kept) + len(states._recent) < 320
-    assert states.apply(passed[300], Operation(0, "enqueue", (301,), "", 1, 0))[1] == passed[301]
-    assert states.apply(passed[300], Operation(0, "dequeue", (), "", 1, 0))[0] == "1"
+    assert (
+        states.apply(passed[300], Operation(0, "enqueue", (301,), "again", 1, 0))[1] == passed[301]
+    )
+    assert states.apply(passed[300], Operation(0, "dequeue", (), "dequeue", 1, 0))[0] == "1"

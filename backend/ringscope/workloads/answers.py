@@ -7,10 +7,12 @@ from enum import Enum
 #: Characters of an answer that a sentence shows.
 _SHOWN = 60
 
+_encode = json.JSONEncoder(ensure_ascii=False, sort_keys=True).encode
+
 
 def answer_text(value: object) -> str:
     """Return `value` as JSON, with sets and dicts in order; raises `TypeError`."""
-    return json.dumps(_plain(value), ensure_ascii=False, sort_keys=True)
+    return str(value) if type(value) is int else _encode(_plain(value))
 
 
 def shown_answer(text: str) -> str:

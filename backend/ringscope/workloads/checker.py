@@ -3,6 +3,7 @@
 from collections.abc import Callable, Collection, Sequence
 from typing import NamedTuple
 
+from ringscope.phrasing import join_words
 from ringscope.workloads.answers import shown_answer
 from ringscope.workloads.declared import DeclaredWorkload
 from ringscope.workloads.shipped import UniqueIds
@@ -41,8 +42,29 @@ class Conditions(NamedTuple):
     running: Collection[int] = ()
 
 
+class Overlap(NamedTuple):
+    """The operations on one object that could all take effect in one tick.
+
+    Attributes:
+        requests: Their lines, in the order of their starts.
+        unanswered: How many of them have ended without an answer.
+    """
+
+    tick: int
+    requests: Sequence[str]
+    unanswered: int
+
+
 class TooHardError(Exception):
-    """Too many operations were concurrent, or had no answer, to check an answer."""
+    """Too many operations were concurrent, or had no answer, to check an answer.
+
+    Attributes:
+        overlap: The largest group of such operations, if it is known.
+    """
+
+    def __init__(self, overlap: Overlap | None = None) -> None:
+        super().__init__(overlap)
+        self.overlap = overlap
 
 
 class Checker:
@@ -91,6 +113,25 @@ class Checker:
     def order(self) -> Sequence[int]:
         """Return the numbers of operations in an order that explains them, if it looks for one."""
         return ()
+
+
+def describe_too_hard(key: str, since: int, overlap: Overlap | None) -> str:
+    """Return why the answers about `key` are not checked from tick `since` on, and what to do."""
+    text = (
+        f"From tick {since} on, the answers about {key} are not checked, because the operations "
+        "have too many possible orders."
+    )
+    if overlap is None:
+        return text
+    tick, requests, unanswered = overlap
+    named = join_words((f"“{request}”" for request in requests), 4)
+    text += f" At tick {tick}, {len(requests):,} operations overlapped: {named}."
+    if 2 * unanswered < len(requests):
+        return f"{text} Start fewer operations on one object at the same time."
+    return (
+        f"{text} {unanswered:,} of them got no answer, so they may take effect at any later time. "
+        "Send fewer operations while peers cannot answer, or let the node retry them."
+    )
 
 
 def describe_result(operation: Operation, workload: DeclaredWorkload) -> str:

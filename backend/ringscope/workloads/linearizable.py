@@ -1,92 +1,146 @@
-"""Linearizability against any sequential model, checked while the history grows.
+"""Check that a growing history is linearizable, for the built-in store and for users' models.
 
-It keeps one order that explains all answers so far, and most answers simply extend it.  If one does
-not, an ever longer end of the order is searched anew, and finally all of it.  The search is that of
-Wing and Gong with Lowe's memory of visited states.  Operations without an answer may take effect at
-any later time, or never; an order that reaches a state with fewer of them makes others needless.
-Only a complete search can call an answer wrong; the attempts before it just save time.  If it is
-too hard, it is repeated with one state for all that no operation can tell apart (`find_alike`).
+A history is linearizable (Herlihy and Wing, TOPLAS 12(3), 1990) if a sequential model gives all its
+answers in some order, in which each operation takes effect between its start and its end.
+
+The checker keeps one such order from tick to tick. For each new answer, it tries in turn:
+
+1. to insert the operation into the order, which usually works;
+2. to rearrange the end of the order with `order_search`, going further back each time;
+3. to prove with a relaxed check that no order exists;
+4. to search all orders.
+
+An answer is only called wrong with a proof, from step 3 or from a search that has covered the whole
+history. All limits count steps, so the result is the same on every machine.
 """
 
-import re
-from collections import deque
-from collections.abc import Collection, Iterator, Sequence
+from bisect import bisect_left, bisect_right
+from collections.abc import Collection, Hashable, Sequence
 from contextlib import suppress
+from copy import copy
 from dataclasses import replace
-from heapq import heappop, heappush
-from itertools import count
 from math import inf
-from typing import NamedTuple, TypeAlias
 
 from ringscope.phrasing import capitalize
-from ringscope.workloads.answers import shown_answer
-from ringscope.workloads.checker import Checker, Conditions, Mistake, TooHardError, describe_result
+from ringscope.workloads.answers import answer_text, shown_answer
+from ringscope.workloads.checker import (
+    Checker,
+    Conditions,
+    Mistake,
+    Overlap,
+    TooHardError,
+    describe_result,
+)
 from ringscope.workloads.declared import DeclaredWorkload, WorkloadError
-from ringscope.workloads.model_states import Alike, ModelStates, find_alike
+from ringscope.workloads.model_states import IMPOSSIBLE, Effect, ModelStates
+from ringscope.workloads.order_guesses import Entry, Guesses
+from ringscope.workloads.order_search import OrderSearch
+from ringscope.workloads.shipped import OPAQUE_KINDS
 from ringscope.workloads.workload import Operation
 
-#: The work of a search is its steps; one that runs the model counts as this many.
-_MODEL_WORK = 10
-#: The work after which an attempt is given up, and the search of all orders.
-_LITTLE_WORK, MAX_WORK = 2_000, 200_000
-#: Further work for each operation, so that length alone makes no history too hard.
-_WORK_EACH = 100
-_WORD = re.compile(r"\w+")
-
-
-class _Step(NamedTuple):
-    """An operation in an order, the model's answer (None: refused), and its state afterwards."""
-
-    operation: Operation
-    answer: str | None
-    state: int
-
-
-#: A step that can be next, with its bit among the needed operations and among the optional ones.
-_Move: TypeAlias = tuple[_Step, int, int]
-
-
-class _Path(NamedTuple):
-    """An order under construction, by its last step."""
-
-    step: _Step
-    before: "_Path | None"
+#: The limit of a search of all orders for one answer, in steps.
+MAX_STEPS = 1_000_000
+#: The steps of a quick attempt.
+_FEW_STEPS = 2_000
+#: Further steps for each answer, so that length alone does not make a history too hard.
+_STEPS_PER_ANSWER = 300
+#: Values for `departure_cost`. The guesses may be wrong here and there in a long history, but the
+#: previous order mostly needs only one or two changes.
+_LOW_COST, _HIGH_COST = 4, 1_000
 
 
 class Linearizable(Checker):
-    """Checks that the model gives all answers in some order; `end` may raise `TooHardError`."""
+    """Checks the operations on one object, which must begin and end in order of time."""
 
     def __init__(self, workload: DeclaredWorkload) -> None:
         super().__init__(workload)
         self._states = ModelStates(workload, self._model)
-        self._results: dict[tuple[int, str], tuple[str | None, int]] = {}  # by state and request
-        self._order: list[_Step] = []
-        self._places: dict[Operation, int] = {}  # in the order
-        self._unanswered: dict[Operation, None] = {}  # that may write, in the order of their starts
-        self._mentioned: set[str] = set()  # words in answered operations and their answers
+        self._guesses = Guesses()
+        self._order: list[Entry] = []
+        self._state_before = [0]  # for each index of the order, and for its end
+        self._indexes: dict[Entry, int] = {}  # in the order
+        self._unanswered: dict[Operation, Entry] = {}  # writes, in the order of their starts
+        self._observed: set[object] = set()  # compared values, and answers in JSON
+        self._opaque_kinds = OPAQUE_KINDS.get(workload.cls, ())
         self._is_written = False  # a write has been confirmed
-        self._alike: Alike | None = None  # during a search that uses it
-        self._work = 0  # that is left for the present search
 
     def begin(self, operation: Operation) -> None:
         """Note an operation that has started."""
+        if operation.kind not in self._opaque_kinds:
+            self._opaque_kinds = ()
         if not self._workload.operations[operation.kind].reads:
-            self._unanswered[operation] = None
+            entry = Entry(operation, Effect(self._states, operation), is_read=False)
+            self._unanswered[operation] = entry
+            self._guesses.add_write(entry)
+            self._observed.update(operation.arguments[:-1])
 
     def end(self, operation: Operation, conditions: Conditions) -> Mistake | None:
         """Return `check`; faults do not matter to linearizability."""
         return self.check(operation)
 
     def check(self, operation: Operation) -> Mistake | None:
-        """Find a place in the order for an answer, or return why there is none."""
+        """Find a place in the order for an answer, or return why there is none.
+
+        A wrong answer counts as no answer from then on.
+
+        Raises:
+            TooHardError: If the limit of steps is reached.
+        """
         if not operation.is_answered:
             return None
-        self._mentioned.update(_WORD.findall(f"{operation.text} {operation.arguments}"))
-        if not self._place(operation):
-            return self._mistake(operation)
+        if not self._place(operation, self._unanswered.get(operation)):
+            return self._explain(operation)
         self._unanswered.pop(operation, None)
         self._count(operation)
         return None
+
+    def order(self) -> Sequence[int]:
+        """Return the numbers of the operations in the order that was found."""
+        return [entry.operation.number for entry in self._order]
+
+    def refuses(self, operation: Operation) -> bool:
+        """Return whether the model refuses an operation after the order that was found."""
+        return self._states.apply(self._state_before[-1], operation)[0] is None
+
+    def holds_up(self, first: Operation, second: Operation) -> bool:
+        """Return whether it refuses the `first` there, and still does after the `second`."""
+        _, after = self._states.apply(self._state_before[-1], second)
+        return self.refuses(first) and self._states.apply(after, first)[0] is None
+
+    def could_refuse(
+        self, operation: Operation, since: int, now: int, idle: Collection[Operation]
+    ) -> bool:
+        """Return whether a refusal in these ticks would be right; `idle`: these take no effect."""
+        trial = copy(self)
+        trial._order, trial._state_before = self._order.copy(), self._state_before.copy()
+        trial._indexes = self._indexes.copy()
+        trial._unanswered = {
+            write: entry
+            for write, entry in self._unanswered.items()
+            if entry in self._indexes or write not in idle
+        }
+        return trial._place(replace(operation, started=since, ended=now, outcome="failure"), None)
+
+    def is_contradiction(self, history: Sequence[Operation], required: Collection[int]) -> bool:
+        """Return whether some answers contradict each other, whether or not the others happened.
+
+        Call it on a new checker, instead of `begin` and `check`.
+
+        Args:
+            history: All operations, in the order of their starts.
+            required: The numbers of the operations whose answers count.
+        """
+        answered = []
+        for operation in history:
+            self.begin(operation)
+        for operation in sorted(history, key=lambda operation: operation.ended or 0):
+            write = self._unanswered.get(operation)
+            if operation.number in required or (write and operation.outcome == "success"):
+                answered.append(self._set_answer(operation, write))
+                answered[-1].is_required = operation.number in required
+            elif write and operation.is_answered:
+                del self._unanswered[operation]
+        return self._search_all(self._new_search(0, answered), len(answered)) is None
 
     def _count(self, operation: Operation) -> None:
         """Count an answer as checked, unless a node without memory could have given it."""
@@ -103,258 +157,173 @@ class Linearizable(Checker):
             self.has_shown_write |= self.checked > 0
         self._is_written |= operation.outcome == "success" and not kind.reads
 
-    def order(self) -> Sequence[int]:
-        """Return the numbers of the operations in the order that was found."""
-        return [step.operation.number for step in self._order]
+    # --- keeping the order ------------------------------------------------------------------------
 
-    # --- operations without an answer -----------------------------------------------------------
+    def _effect_with_answer(self, operation: Operation) -> Effect:
+        answer = operation.text if self._workload.operations[operation.kind].has_answer else "null"
+        return Effect(self._states, operation, None if operation.outcome == "failure" else answer)
 
-    def refuses(self, operation: Operation) -> bool:
-        """Return whether the model refuses an operation after the order that was found."""
-        return self._step(self._state_at(len(self._order)), operation).answer is None
+    def _set_answer(self, operation: Operation, entry: Entry | None) -> Entry:
+        effect = self._effect_with_answer(operation)
+        entry = entry or Entry(operation, effect, is_read=True)
+        entry.effect, entry.ended = effect, operation.ended or 0
+        entry.is_read |= operation.outcome == "failure"
+        if self._opaque_kinds:
+            self._observed.add(effect.answer)
+        return entry
 
-    def holds_up(self, first: Operation, second: Operation) -> bool:
-        """Return whether it refuses the `first` there, and still does after the `second`."""
-        after = self._step(self._state_at(len(self._order)), second).state
-        return self.refuses(first) and self._step(after, first).answer is None
-
-    def could_refuse(
-        self, operation: Operation, since: int, now: int, idle: Collection[Operation]
-    ) -> bool:
-        """Return whether a refusal in these ticks would be right; `idle`: these take no effect."""
-        refusal = replace(operation, started=since, ended=now, outcome="failure")
-        known = self._order, self._places, self._unanswered
-        self._order, self._places = self._order.copy(), self._places.copy()
-        self._unanswered = {one: None for one in known[2] if one in self._places or one not in idle}
-        try:
-            return self._place(refusal)
-        finally:
-            self._order, self._places, self._unanswered = known
-
-    # --- the model ------------------------------------------------------------------------------
-
-    def _step(self, state: int, operation: Operation) -> _Step:
-        known = self._results.get((state, operation.request))
-        if known is None:
-            self._work -= _MODEL_WORK
-            known = self._results[state, operation.request] = self._states.apply(state, operation)
-        return _Step(operation, *known)
-
-    def _fits(self, step: _Step) -> bool:
-        """Return whether the client got the answer of the model."""
-        operation = step.operation
-        if operation.outcome == "failure" or step.answer is None:
-            return operation.outcome == "failure" and step.answer is None
-        return step.answer == operation.text or not self._has_answer(operation)
-
-    def _has_answer(self, operation: Operation) -> bool:
-        return self._workload.operations[operation.kind].has_answer
-
-    def _state_at(self, place: int) -> int:
-        return self._order[place - 1].state if place else 0
-
-    # --- the search -----------------------------------------------------------------------------
-
-    def _place(self, new: Operation) -> bool:
-        """Find an order in which all answers fit; return whether there is one."""
-        valid = self._places.get(new, len(self._order))
-        if valid < len(self._order) and self._fits(self._order[valid]):
+    def _place(self, operation: Operation, write: Entry | None) -> bool:
+        """Make the order explain a new answer, or return False and leave the order as it is."""
+        without_answer = write.effect if write else None
+        entry = self._set_answer(operation, write)
+        answer = entry.effect.answer
+        hints = {} if answer is None else self._guesses.add_answer(entry, answer)
+        if self._insert(entry):
             return True
-        for is_choosy in (True, False):
-            kept, dropped = valid, 2
-            while True:
-                is_complete = not (kept or is_choosy)
-                try:
-                    if self._reorder(kept, new, is_choosy):
-                        return True
-                except TooHardError:
-                    if is_complete:
-                        return self._reorder(0, new, is_choosy=False, merges=True)
-                if not kept:
-                    break
-                kept, dropped = max(0, valid - dropped), 4 * dropped
+        first_shown = [source for source, hint in hints.items() if hint.shown[0] == inf]
+        try:
+            if self._rearrange(entry, first_shown):
+                return True
+        except TooHardError:
+            raise TooHardError(self._busiest_tick(entry)) from None
+        for source, hint in hints.items():
+            source.hint = hint
+        if without_answer is not None:
+            entry.effect, entry.ended, entry.is_read = without_answer, inf, False
         return False
 
-    def _reorder(self, kept: int, new: Operation, is_choosy: bool, merges: bool = False) -> bool:
-        """Continue the first `kept` steps such that all answers fit; return whether that works.
-
-        is_choosy: leave out the unanswered operations of which no answer shows a trace.
-        merges: search among states that differ for these operations.
-        """
-        later = [step.operation for step in self._order[kept:]]
-        needed = [one for one in later if one not in self._unanswered and one is not new]
-        needed = [*sorted(needed, key=lambda one: one.ended or 0), new]
-        optional = [
-            one
-            for one in self._unanswered
-            if one is not new and self._places.get(one, kept) >= kept
-            if not is_choosy or one in self._places or self._is_mentioned(one)
-        ]
-        is_complete = not (kept or is_choosy)
-        self._alike = self._find_alike(needed, optional) if merges else None
-        self._work = _WORK_EACH * len(needed) + (MAX_WORK if is_complete else _LITTLE_WORK)
-        self._work += _LITTLE_WORK * min(len(needed), 20) * is_choosy
-        path = self._search(self._state_at(kept), needed, optional, is_guided=not is_complete)
-        if path is None:
-            return False
-        operations: deque[Operation] = deque()
-        while path:
-            operations.appendleft(path.step.operation)
-            path = path.before
-        steps: list[_Step] = []  # the path may have states that are only like the true ones
-        for one in operations:
-            steps.append(self._step(steps[-1].state if steps else self._state_at(kept), one))
-        for one in later:
-            del self._places[one]
-        self._order[kept:] = steps
-        self._places.update((step.operation, place) for place, step in enumerate(steps, kept))
+    def _insert(self, entry: Entry) -> bool:
+        """Add an answer without moving other operations; return whether that is possible."""
+        order, states = self._order, self._state_before
+        if entry in self._indexes:
+            return entry.effect[states[self._indexes[entry]]] != IMPOSSIBLE
+        index = len(order)
+        while entry.effect[states[index]] == IMPOSSIBLE:
+            if not (entry.is_read and index and order[index - 1].ended >= entry.started):
+                return False
+            index -= 1
+        self._replace_end(index, [entry, *order[index:]])
         return True
 
-    def _find_alike(self, needed: Sequence[Operation], optional: Sequence[Operation]) -> Alike:
-        unanswered = {*optional}
+    def _rearrange(self, new: Entry, first_shown: Sequence[Entry]) -> bool:
+        """Search an ever longer end of the order, until there is a place for `new`.
 
-        def after(state: int, operation: Operation) -> int | None:
-            step = self._step(state, operation)
-            return step.state if operation in unanswered or self._fits(step) else None
-
-        # The model may raise in a state that no order reaches, and that would be no mistake.
-        with suppress(WorkloadError):
-            if alike := find_alike([*needed, *optional], after):
-                return alike
-        raise TooHardError
-
-    def _is_mentioned(self, operation: Operation) -> bool:
-        words = _WORD.findall(" ".join(map(str, operation.arguments)))
-        return not words or not self._mentioned.isdisjoint(words)
-
-    def _search(
-        self,
-        state: int,
-        needed: Sequence[Operation],
-        optional: Sequence[Operation],
-        is_guided: bool,
-    ) -> _Path | None:
-        """Return an order of all `needed` operations, sorted by end, and some `optional` ones.
-
-        is_guided: begin with the orders that are most like the present one, which finds one sooner.
-        Otherwise begin with those that have the fewest optional operations, which rules all out
-        sooner.  Sets of operations are the bits of numbers.
+        The first attempt goes back to the writes whose values the new answer is the first to show,
+        since their places were mere guesses until now.
         """
-        rivals, tie = _rivals(needed), count()
-        queue: list[tuple[int, int, int, int, int, int, _Path | None]]
-        queue = [(0, 0, 0, state, 0, 0, None)]
-        visited: dict[tuple[int, int], list[int]] = {(state, 0): [0]}
-        while queue:
-            cost, _, _, state, done, used, path = heappop(queue)
-            first = (~done & (done + 1)).bit_length() - 1
-            if first == len(needed):
-                return path
-            ready = [place for place in rivals[first] if not done >> place & 1]
-            self._work -= len(ready) + len(optional)
-            if self._work < 0:
-                raise TooHardError
-            moves = [*self._moves(state, needed, ready, optional, used)]
-            if self._alike:
-                moves = _without_alike(moves, state, self._alike)
-            usual = min(
-                moves, key=lambda move: self._places.get(move[0].operation, inf), default=None
-            )
-            for move in moves:
-                step, now_done, now_used = move[0], done | move[1], used | move[2]
-                others = visited.setdefault((step.state, now_done), [])
-                if all(other & ~now_used for other in others):
-                    others.append(now_used)
-                    is_free = not move[2] or (is_guided and step.operation in self._places)
-                    is_free = is_free and (move is usual or not is_guided)
-                    rank = cost + (not is_free), -now_done.bit_count(), next(tie)
-                    heappush(queue, (*rank, step.state, now_done, now_used, _Path(step, path)))
-        return None
+        order = self._order
+        since = min(entry.started for entry in (new, *first_shown))
+        valid = kept = self._indexes.get(new, len(order))
+        while kept and order[kept - 1].ended >= since:
+            kept -= 1
+        while True:
+            answered = [entry for entry in order[kept:] if entry.ended < inf and entry is not new]
+            answered = [*sorted(answered, key=lambda entry: entry.ended), new]
+            search = self._new_search(kept, answered)
+            if not kept:
+                found = self._search_all(search, len(answered))
+                break
+            with suppress(TooHardError):
+                steps = _FEW_STEPS + _STEPS_PER_ANSWER * len(answered)
+                if found := search.find_order(steps, self._guesses.rank, _LOW_COST):
+                    break
+            kept = max(0, kept - 4 - 3 * (valid - kept))
+        if found:
+            self._replace_end(kept, found)
+        return bool(found)
 
-    def _moves(
-        self,
-        state: int,
-        needed: Sequence[Operation],
-        ready: Sequence[int],
-        optional: Sequence[Operation],
-        used: int,
-    ) -> Iterator[_Move]:
-        """Yield each step that can be next."""
-        steps = [(self._step(state, needed[place]), 1 << place, 0) for place in ready]
-        steps = [move for move in steps if self._fits(move[0])]
-        for move in steps:
-            if move[0].answer is None or self._workload.operations[move[0].operation.kind].reads:
-                yield move  # it changes nothing, so no order is lost by taking it now
-                return
-        yield from steps
-        requests = set()  # of equal ones the first will do
-        for place, one in enumerate(optional):
-            if one.started > (needed[ready[0]].ended or 0):
-                return
-            if not used >> place & 1 and one.request not in requests:
-                requests.add(one.request)
-                if (step := self._step(state, one)).state != state:
-                    yield step, 0, 1 << place
+    def _search_all(self, search: OrderSearch, answers: int) -> list[Entry] | None:
+        extra = _STEPS_PER_ANSWER * answers
+        with suppress(TooHardError):
+            return search.find_order(_FEW_STEPS + extra, self._guesses.rank, _LOW_COST)
+        # The relaxed check reaches states that no order reaches, where the model may well raise.
+        with suppress(TooHardError, WorkloadError):
+            if search.is_impossible(MAX_STEPS + 10 * extra):
+                return None
+        with suppress(TooHardError):
+            return search.find_order(MAX_STEPS // 4 + extra, self._rank_as_before, _HIGH_COST)
+        return search.find_order(MAX_STEPS + extra, self._guesses.rank, _LOW_COST)
 
-    # --- the sentence ---------------------------------------------------------------------------
+    def _rank_as_before(self, writes: list[Entry], due: Entry, state: int) -> list[Entry]:
+        return sorted(writes, key=lambda entry: (self._indexes.get(entry, inf), entry.ended))
 
-    def _mistake(self, operation: Operation) -> Mistake:
-        """Say what the model answers instead, in the order that explains all other answers."""
-        end = self._places.get(operation, len(self._order))
-        changes = [
-            place for place in range(end) if self._order[place].state != self._state_at(place)
+    def _new_search(self, kept: int, answered: Sequence[Entry]) -> OrderSearch:
+        """Return a search for what follows the first `kept` entries of the order."""
+        unanswered = [
+            entry
+            for entry in self._unanswered.values()
+            if entry.ended == inf and self._indexes.get(entry, kept) >= kept
         ]
-        # The last step before which the answer would have been right, else the last that wrote.
-        spoiling = (
-            p for p in reversed(changes) if self._fits(self._step(self._state_at(p), operation))
-        )
-        place = next(spoiling, changes[-1] if changes else None)
-        if place is None:
-            right = self._expected(self._step(0, operation))
-            return Mistake(f"Nothing had changed before, so the model {right}.")
-        other, _, state = self._order[place]
-        right = self._expected(self._step(state, operation))
-        if other not in self._unanswered:
-            before = capitalize(describe_result(other, self._workload))
-            return Mistake(f"{before}, and after that the model {right}.", [other], True)
-        return Mistake(
-            f"Other answers show that “{other.request}”, which peer {other.peer} got at tick "
-            f"{other.started}, had taken effect, and after that the model {right}.",
-            [other],
-            True,
-        )
+        groups = {e: self._group_of(e) for e in (*answered, *unanswered) if not e.is_read}
+        state = self._state_before[kept]
+        return OrderSearch(self._states, state, answered, unanswered, groups)
 
-    def _expected(self, step: _Step) -> str:
-        if step.answer is None:
+    def _group_of(self, entry: Entry) -> Hashable:
+        """Return a key that is equal for interchangeable writes."""
+        arguments = entry.operation.arguments
+        if self._opaque_kinds and arguments and not self._is_observed(arguments[-1]):
+            arguments = arguments[:-1]
+        return entry.operation.kind, arguments, entry.effect.answer, entry.is_required
+
+    def _is_observed(self, value: str | int) -> bool:
+        return value in self._observed or answer_text(value) in self._observed
+
+    def _replace_end(self, kept: int, entries: Sequence[Entry]) -> None:
+        for entry in self._order[kept:]:
+            del self._indexes[entry]
+        del self._order[kept:], self._state_before[kept + 1 :]
+        for entry in entries:
+            self._indexes[entry] = len(self._order)
+            self._order.append(entry)
+            self._state_before.append(entry.effect[self._state_before[-1]])
+
+    def _busiest_tick(self, new: Entry) -> Overlap:
+        """Return the tick in which the most operations could take effect."""
+        entries = dict.fromkeys([*self._order, *self._unanswered.values(), new])
+        starts, ends = sorted(e.started for e in entries), sorted(e.ended for e in entries)
+        tick = max(starts, key=lambda at: bisect_right(starts, at) - bisect_left(ends, at))
+        running = [entry for entry in entries if entry.started <= tick <= entry.ended]
+        running.sort(key=lambda entry: entry.operation.number)
+        requests = [entry.operation.request for entry in running]
+        timed_out = sum(e.ended == inf and e.operation.outcome is not None for e in running)
+        return Overlap(tick, requests, timed_out)
+
+    # --- explaining a wrong answer ----------------------------------------------------------------
+
+    def _explain(self, operation: Operation) -> Mistake:
+        """Return what the model answers instead, in the order that explains all other answers.
+
+        That answer is taken where the operation already is in the order, or else at the end of the
+        order. Both places are within the operation's time, so that answer would have been right.
+        """
+        states, write = self._state_before, self._unanswered.get(operation)
+        end = self._indexes.get(write, len(self._order)) if write else len(self._order)
+        expected = self._describe_expected(operation, states[end])
+        changes = [index for index in range(end) if states[index] != states[index + 1]]
+        if not changes:
+            return Mistake(f"Nothing had changed before, so the model {expected}.")
+        # We name the last write before which the answer would have been right, if there is one.
+        effect = self._effect_with_answer(operation)
+        spoilers = (index for index in reversed(changes) if effect[states[index]] != IMPOSSIBLE)
+        spoiler = next(spoilers, changes[-1])
+        other, later = self._order[spoiler].operation, len(changes) - changes.index(spoiler) - 1
+        if other in self._unanswered:
+            cause = (
+                f"Other answers show that “{other.request}”, which peer {other.peer} got at tick "
+                f"{other.started}, had taken effect"
+            )
+        else:
+            cause = capitalize(describe_result(other, self._workload))
+        after, last = "after that", f"“{self._order[changes[-1]].operation.request}”"
+        if self._describe_expected(operation, states[spoiler + 1]) != expected:
+            after += f" and {last}" if later == 1 else f" and {later} more changes, up to {last},"
+        return Mistake(f"{cause}, and {after} the model {expected}.", [other], is_contrast=True)
+
+    def _describe_expected(self, operation: Operation, state: int) -> str:
+        answer, _ = self._states.apply(state, operation)
+        if answer is None:
             return "demands a refusal"
-        is_plain = step.answer == "null" and (
-            step.operation.outcome == "failure" or not self._has_answer(step.operation)
-        )
-        return "demands success" if is_plain else f"demands the answer {shown_answer(step.answer)}"
-
-
-def _without_alike(moves: Sequence[_Move], state: int, alike: Alike) -> list[_Move]:
-    """Return the first of each kind of alike moves, each with the first of the alike states.
-
-    Moves come in the order in which their operations end, and those without an answer last.  If an
-    order takes a later one of two alike operations first, the two can change places.
-    """
-    firsts: dict[int, _Move] = {}
-    for step, done, used in moves:
-        after = alike.states[step.state]
-        if done or after != state:
-            move = step._replace(state=after), done, used
-            firsts.setdefault(alike.operations[step.operation], move)
-    return [*firsts.values()]
-
-
-def _rivals(needed: Sequence[Operation]) -> list[list[int]]:
-    """Return for each operation the places, from its own on, of all that had begun by its end."""
-    starts = deque(sorted(range(len(needed)), key=lambda place: needed[place].started))
-    running: set[int] = set()
-    found = []
-    for place, one in enumerate(needed):
-        while starts and needed[starts[0]].started <= (one.ended or 0):
-            running.add(starts.popleft())
-        found.append(sorted(running))
-        running.discard(place)
-    return found
+        has_answer = self._workload.operations[operation.kind].has_answer
+        if answer == "null" and (operation.outcome == "failure" or not has_answer):
+            return "demands success"
+        return f"demands the answer {shown_answer(answer)}"

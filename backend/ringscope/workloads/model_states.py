@@ -2,58 +2,84 @@
 
 import marshal
 from collections import deque
-from collections.abc import Callable, Hashable, Iterable, Sequence, Sized
+from collections.abc import Hashable, Sized
 from copy import copy, deepcopy
 from enum import Enum
 from hashlib import blake2b
 from itertools import islice
-from typing import Any, NamedTuple
+from typing import Any, Final, TypeAlias
 
 from ringscope.workloads.answers import answer_text
 from ringscope.workloads.declared import DeclaredWorkload, WorkloadError
 from ringscope.workloads.workload import Operation, RefusedError, Workload
 
+#: The value of an `Effect` in a state in which the model gives another answer.
+IMPOSSIBLE: Final = -1
+#: The answer of an `Effect` for an operation whose client got none. It is not valid JSON.
+_ANY_ANSWER = ""
+
 _SCALARS = frozenset({int, str, type(None)})
 #: A model with more elements is large.  A queue passes through thousands of large states, so only
 #: the last `_RECENT` are kept, and each `_KEPT_EVERY`th; the others are computed again if needed.
 _LARGE, _RECENT, _KEPT_EVERY = 32, 256, 128
-#: `find_alike` gives up on more states than operations and these, or after so many steps.
-_MORE_STATES, _MAX_STEPS = 64, 100_000
+#: The longest text in a small model, in characters.
+_LONG_TEXT = 2_000
 
-
-class _Origin(NamedTuple):
-    """How a state was first reached, and after how many operations."""
-
-    before: int
-    operation: Operation | None
-    depth: int
+#: The name and the value of each attribute. A tuple stands for a list.
+_SmallKey: TypeAlias = tuple[tuple[str, Any], ...]
 
 
 class ModelStates:
-    """Runs the model of a workload; state 0 is its first.  Methods may raise `WorkloadError`."""
+    """Runs the model of a workload; state 0 is its first.  Methods may raise `WorkloadError`.
+
+    Attributes:
+        runs: How often an operation has been run on the model.
+    """
 
     def __init__(self, workload: DeclaredWorkload, first: Workload) -> None:
+        self.runs = 0
         self._workload = workload
-        self._origins = [_Origin(0, None, 0)]
+        # For each state: the one from which it was first reached, by what, and at which depth.
+        self._origins: list[tuple[int, Operation | None, int]] = [(0, None, 0)]
+        self._results: dict[tuple[int, str], tuple[str | None, int]] = {}  # by state and request
+        self._small: dict[int, _SmallKey] = {}  # such a key is enough to rebuild the model
         self._kept = {0: first}
         self._recent: dict[int, Workload] = {}
+        self._class = type(first)
+        self._has_slots = hasattr(first, "__slots__")
         with workload.running("start"):
-            self._numbers = {_key(first): 0}
+            small = None if self._has_slots else _small_key(first)
+            self._numbers: dict[Hashable, int] = {_key(first) if small is None else small: 0}
+        if small is not None:
+            self._small[0] = small
 
     def apply(self, state: int, operation: Operation) -> tuple[str | None, int]:
         """Return the answer of the model (None: it refuses), and its state afterwards."""
+        if (result := self._results.get((state, operation.request))) is None:
+            result = self._results[state, operation.request] = self._run(state, operation)
+        return result
+
+    def _run(self, state: int, operation: Operation) -> tuple[str | None, int]:
+        self.runs += 1
         workload, kind = self._workload, self._workload.operations[operation.kind]
         try:
-            with workload.running(f"“{operation.request}”", may_refuse=True):
-                model = self._copy_of(state)
-                answer = getattr(model, kind.kind)(*operation.arguments)
-                text = answer_text(answer if kind.has_answer else None)
-                after = self._numbers.setdefault(_key(model), len(self._origins))
+            model = self._copy_of(state)
+            answer = getattr(model, kind.kind)(*operation.arguments)
+            text = answer_text(answer) if kind.has_answer and answer is not None else "null"
+            small = None if self._has_slots else _small_key(model)
+            key = _key(model) if small is None else small
         except RefusedError:
             return None, state
+        except (Exception, SystemExit):
+            # Entering this block for every run would take as long as the run itself.
+            with workload.running(f"“{operation.request}”"):
+                raise
+        after = self._numbers.setdefault(key, len(self._origins))
         if after == len(self._origins):
-            self._origins.append(_Origin(state, operation, self._origins[state].depth + 1))
-        if after not in self._kept:
+            self._origins.append((state, operation, self._origins[state][2] + 1))
+        if small is not None:
+            self._small[after] = small
+        elif after not in self._kept:
             self._keep(after, model)
         if kind.reads and after != state:
             raise WorkloadError(
@@ -63,7 +89,7 @@ class ModelStates:
         return None if kind.reads and answer is None else text, after
 
     def _keep(self, state: int, model: Workload) -> None:
-        if not _is_large(model) or self._origins[state].depth % _KEPT_EVERY == 0:
+        if not _is_large(model) or self._origins[state][2] % _KEPT_EVERY == 0:
             self._kept[state] = model
             return
         self._recent[state] = model
@@ -72,62 +98,55 @@ class ModelStates:
 
     def _copy_of(self, state: int) -> Workload:
         since = []
-        while (model := self._kept.get(state, self._recent.get(state))) is None:
+        while state not in self._small and state not in self._kept and state not in self._recent:
             state, operation, _ = self._origins[state]
-            assert operation is not None
             since.append(operation)
-        model = _copy(model)
+        if (small := self._small.get(state)) is None:
+            model = _copy(self._kept[state] if state in self._kept else self._recent[state])
+        else:
+            model = object.__new__(self._class)
+            attributes = model.__dict__
+            for name, value in small:
+                attributes[name] = [*value] if type(value) is tuple else value
         for operation in reversed(since):
+            assert operation is not None
             getattr(model, operation.kind)(*operation.arguments)
         return model
 
 
-class Alike(NamedTuple):
-    """What no operation of one history can tell apart.
+class Effect(dict[int, int]):
+    """Maps a state to the state after an operation, or to `IMPOSSIBLE`. It is filled on demand.
 
-    states: for each state the first one that is like it.
-    operations: equal for those that are possible in the same states and lead to like ones.
+    Attributes:
+        answer: The answer in JSON that the model has to give, or None for a refusal.
     """
 
-    states: dict[int, int]
-    operations: dict[Operation, int]
+    __slots__ = ("_operation", "_states", "answer")
+
+    def __init__(
+        self, states: ModelStates, operation: Operation, answer: str | None = _ANY_ANSWER
+    ) -> None:
+        self._states, self._operation, self.answer = states, operation, answer
+
+    def __missing__(self, state: int) -> int:
+        answer, after = self._states.apply(state, self._operation)
+        self[state] = after = after if self.answer in (answer, _ANY_ANSWER) else IMPOSSIBLE
+        return after
 
 
-def find_alike(
-    operations: Sequence[Operation], after: Callable[[int, Operation], int | None]
-) -> Alike | None:
-    """Return what is alike in a history; None if the model has too many states, as a queue has.
-
-    after: the state after an operation; None if the operation cannot have its answer there.
-
-    In a register, all values that no one reads are alike, and so are the writes of these values.
-    This is Moore's minimisation of an automaton whose letters are the operations.
-    """
-    if len(operations) ** 2 > 10 * _MAX_STEPS:
-        return None
-    states, rows = [0], {}
-    known = {0}
-    for state in states:  # grows
-        rows[state] = [after(state, one) for one in operations]
-        new = [one for one in dict.fromkeys(rows[state]) if one is not None and one not in known]
-        states += new
-        known.update(new)
-        if len(states) > len(operations) + _MORE_STATES or len(rows) * len(operations) > _MAX_STEPS:
+def _small_key(model: Workload) -> _SmallKey | None:
+    """Return a key for a model that has only numbers, texts and at most one short list of them."""
+    key, has_list = [], False
+    for name, value in model.__dict__.items():
+        kind = type(value)
+        if kind is list and not has_list:  # two attributes might share a list
+            if len(value) > _LARGE or not _SCALARS.issuperset(map(type, value)):
+                return None
+            value, has_list = tuple(value), True
+        elif kind not in _SCALARS or (kind is str and len(value) > _LONG_TEXT):
             return None
-    first = dict.fromkeys(states, 0)
-
-    def alike(some: Iterable[int | None]) -> tuple[int | None, ...]:
-        return tuple(None if one is None else first[one] for one in some)
-
-    while True:
-        seen: dict[Hashable, int] = {}
-        finer = {one: seen.setdefault((first[one], alike(rows[one])), one) for one in states}
-        if finer == first:
-            break
-        first = finer
-    seen, columns = {}, zip(*(rows[one] for one in seen.values()), strict=True)
-    numbers = (seen.setdefault(alike(column), len(seen)) for column in columns)
-    return Alike(first, dict(zip(operations, numbers, strict=True)))
+        key.append((name, value))
+    return tuple(key)
 
 
 def _is_large(model: Workload) -> bool:
@@ -136,7 +155,7 @@ def _is_large(model: Workload) -> bool:
 
 def _key(model: Workload) -> Hashable:
     identity = identity_of(model)
-    return _digest(repr(identity).encode()) if _is_large(model) else identity
+    return _digest(repr(identity).encode()) if _is_large(model) else (None, identity)
 
 
 def _digest(data: bytes) -> bytes:

@@ -146,5 +146,11 @@ WORKLOADS: dict[str, type[Workload]] = {
     "broadcast": Broadcast,
     "unique-ids": UniqueIds,
 }
+#: Operations that only store a value, return it or compare it for equality. In a history without
+#: others, values that are never returned or compared are interchangeable.
+OPAQUE_KINDS: dict[type[Workload], tuple[str, ...]] = {
+    Store: ("create", "read", "update", "delete"),
+    LinKv: ("read", "write", "cas"),
+}
 #: What sentences call the one object of those without keys.
 SUBJECTS = {GCounter: "counter", GSet: "set", Broadcast: "messages", UniqueIds: "ids"}

@@ -22,7 +22,15 @@ from ringscope.history.properties.single_copy import Call
 from ringscope.history.properties.wrong_answers import MAX_WRONG_ANSWERS, KeyAnswers, WrongAnswer
 from ringscope.phrasing import capitalize, join_words, verb, were_checked
 from ringscope.scenario import Scenario
-from ringscope.workloads.checker import Checker, Conditions, Mistake, TooHardError, describe_result
+from ringscope.workloads.checker import (
+    Checker,
+    Conditions,
+    Mistake,
+    Overlap,
+    TooHardError,
+    describe_result,
+    describe_too_hard,
+)
 from ringscope.workloads.convergent import Converges
 from ringscope.workloads.declared import DeclaredWorkload, WorkloadError
 from ringscope.workloads.linearizable import Linearizable
@@ -36,6 +44,7 @@ class ObjectHistory:
     unchecked: the tick from which on answers are not checked; None: all are.
     checked_by: the tick of each answer that counts as checked; see `Checker.checked`.
     error: the mistake in the workload's own code that ended the check, if one did.
+    overlap: the operations that made the check too hard, if it was.
     """
 
     def __init__(self, workload: DeclaredWorkload) -> None:
@@ -44,6 +53,7 @@ class ObjectHistory:
         self.unchecked: int | None = None
         self.checked_by: list[int] = []
         self.error = ""
+        self.overlap: Overlap | None = None
         self._workload = workload
         self._checker: Checker | None = None
 
@@ -96,8 +106,8 @@ class ObjectHistory:
         try:
             self._checker = self._checker or _new_checker(self._workload)
             return step(self._checker)
-        except TooHardError:
-            self.unchecked = now
+        except TooHardError as error:
+            self.unchecked, self.overlap = now, error.overlap
         except WorkloadError as error:
             self.unchecked, self.error = now, f"{error}."
         return None
@@ -245,10 +255,5 @@ def object_verdict(history: ObjectHistory, key: str) -> Verdict:
         return Verdict("violated", text, key, "wrong-answer", (one.peer,), one.number)
     if history.error:
         return Verdict("violated", history.error, key, "workload-error")
-    return Verdict(
-        "open",
-        f"From tick {history.unchecked} on, too many operations on {key} were concurrent or "
-        "without an answer to check whether an order explains the answers.",
-        key,
-        "too-hard",
-    )
+    text = describe_too_hard(key, history.unchecked or 0, history.overlap)
+    return Verdict("open", text, key, "too-hard")

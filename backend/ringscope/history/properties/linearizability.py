@@ -2,30 +2,34 @@
 
 Checked is what clients see: the operations, when they started and ended, and their results.  Rings,
 versions and copies are not used, so that a mistake of the store cannot hide in the check.
-The model is `workloads.Store`, and `model_check` hands calls to the checker of all workloads.  Keys
-with only the course's four operations take the faster `order_search`, which a test holds to the
-same verdicts.  This module checks histories, complete or while they grow, and words contradictions.
+The model is `workloads.Store`, and the checker is that of all workloads, `Linearizable`.  This
+module passes the store's calls to it, and puts a contradiction into words.
 """
 
-from bisect import bisect_left
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
+from functools import lru_cache
 from typing import NamedTuple
 
 import msgspec
 from msgspec.structs import replace
 
 from ringscope import phrasing
-from ringscope.history.properties.model_check import Contradiction, ModelCheck
-from ringscope.history.properties.order_search import (
-    BEAM_WIDTHS,
-    UNREAD,
-    Linearizations,
-    SearchLimitError,
-    extend_with,
-    history_entries,
-)
-from ringscope.history.properties.single_copy import CALL_RULES, REFUSED, Call, State, apply_call
+from ringscope.history.properties.single_copy import REFUSED, STORE_MODEL, Call, State, apply_call
+from ringscope.workloads.checker import Mistake, TooHardError, describe_result, describe_too_hard
+from ringscope.workloads.linearizable import Linearizable
+from ringscope.workloads.workload import Operation
+
+
+class Contradiction(NamedTuple):
+    """Calls that no order explains, the wrong one last, and a sentence about them.
+
+    reason: if the model has worded it, why the last call is wrong.
+    """
+
+    calls: tuple[Call, ...]
+    text: str
+    reason: str = ""
 
 
 class LinearizabilityResult(msgspec.Struct, frozen=True):
@@ -49,190 +53,120 @@ class LinearizabilityResult(msgspec.Struct, frozen=True):
 
 
 _LINEARIZABLE = "A single copy could have given all these results, one operation after the other."
-_TOO_HARD = "There were too many concurrent operations to check whether an order explains them."
 
 
 # --- histories ------------------------------------------------------------------------------------
 
 
-def _values_read(calls: Collection[Call]) -> set[str | None]:
-    """Return the results of successful reads."""
-    return {call.value for call in calls if call.returns}
-
-
-def _simpler(calls: Iterable[Call], read: Collection[str | None]) -> Iterator[Call]:
-    """Yield the calls without those that explain no result: lost writes whose value was not read.
-
-    Creates among them explain that the key exists, so they remain, all with the same value.
-    """
-    for call in calls:
-        if call.answered or call.rule.deletes or call.value in read:
-            yield call
-        elif not call.rule.exists:
-            yield replace(call, value=UNREAD)
-
-
 class LinearizabilityMonitor:
     """Checks the calls on one key while they happen, each result in its tick.
 
-    It keeps one order that explains everything so far, and most results simply extend it.  If one
-    does not, all orders are searched.  Those up to the first running call are final, because their
-    results are known; later calls are searched again each time, as if the run ended there.
+    Attributes:
+        tick: That of the last result that was checked.
     """
 
     def __init__(self) -> None:
+        self.tick = 0
         self._calls: dict[int, Call] = {}
-        self._value: State = None  # after that order
-        self._writes: dict[int, Call] = {}  # without a result
-        self._used: set[int] = set()  # those of them in that order
-        self._doubtful = False
-        self._read: set[str | None] = set()  # as by `_values_read`
-        self._model_check: ModelCheck | None = None  # from the first call that is not plain
-        self._begin(BEAM_WIDTHS[0])
+        self._new: list[tuple[int, bool, int]] = []  # tick, whether it is an end, transaction
+        self._is_plain = True
+        # For most keys, each result simply follows the one before. They need no checker.
+        self._value: State = None
+        self._sequence: list[int] = []
+        self._checker: Linearizable | None = None
+        self._operations: dict[int, Operation] = {}
 
     def add_call(self, call: Call) -> None:
-        """Add a call when it starts, and again when it has ended."""
-        rule = CALL_RULES[call.kind]
-        if not (rule.is_plain or self._model_check):
-            self._model_check = _model_check(self._calls.values())
-        if self._model_check:
-            self._model_check.add_call(call)
-            return
+        """Add a call when it starts, or when it has ended, or both."""
+        if call.transaction not in self._calls:
+            self._is_plain &= call.rule.is_plain
+            self._new.append((call.started, False, call.transaction))
         self._calls[call.transaction] = call
-        self._recent[call.transaction] = call
-        if not call.answered:
-            if not rule.reads:
-                self._writes[call.transaction] = call
-            return
-        self._writes.pop(call.transaction, None)
-        if call.returns:
-            self._read.add(call.value)
-        if not self._doubtful:
-            self._doubtful = not self._extends(call)
+        if call.ended is not None:
+            self._new.append((call.ended, True, call.transaction))
+        if self._value is not REFUSED and call.answered:
+            self._value = apply_call(self._value, call) if self._is_plain else REFUSED
+            self._sequence.append(call.transaction)
 
-    def contradiction(self, now: int) -> Contradiction | None:
-        """Return the contradiction after tick `now`; None if there is none.
+    def contradiction(self) -> Contradiction | None:
+        """Return the first contradiction among the calls added so far, if there is one.
 
-        Raises `SearchLimitError` if that is too hard to check.
+        Raises:
+            TooHardError: If the checker reaches its limit.
         """
-        if self._model_check:
-            return self._model_check.contradiction()
-        if not self._doubtful:
+        if self._value is not REFUSED or (found := self._find_mistake()) is None:
             return None
-        failed = self._search(now)
-        self._doubtful = failed is not None
-        return (
-            None if failed is None else smallest_contradiction([*self._calls.values()], failed, now)
-        )
+        number, mistake = found
+        if self._is_plain:
+            calls = calls_as_of(map(self._calls.__getitem__, sorted(self._calls)), self.tick)
+            failed = _replay(calls)[1] or self._calls[number]
+            return smallest_contradiction(tuple(calls), failed, self.tick)
+        result = phrasing.capitalize(describe_result(self._operations[number], STORE_MODEL))
+        others = (self._calls[other.number] for other in mistake.others)
+        text = f"{result}. {mistake.objection}"
+        return Contradiction((*others, self._calls[number]), text, mistake.reason)
 
-    def _extends(self, call: Call) -> bool:
-        """Extend the order by a call with a result, if necessary after one more write."""
-        if call.transaction in self._used:
-            return call.outcome == "success"
-        value = apply_call(self._value, call)
-        if value is REFUSED:
-            for name, write in self._writes.items():
-                if name not in self._used:
-                    between = apply_call(self._value, write)
-                    if between is not REFUSED:
-                        value = apply_call(between, call)
-                        if value is not REFUSED:
-                            self._used.add(name)
-                            break
-        if value is REFUSED:
-            return False
-        self._value = value
-        return True
+    def order(self) -> tuple[int, ...]:
+        """Return transactions in an order that explains the results that have been checked."""
+        return tuple(self._checker.order() if self._checker else self._sequence)
 
-    def _begin(self, most: int) -> None:
-        """Restart the search with at most `most` orders."""
-        self._orders = Linearizations(most=most)
-        self._certain = 0  # orders before this tick are final
-        self._recent = self._calls.copy()  # calls not completely in final orders
-        self._unread: set[str | None] = set()  # values of creates that count as unread
-
-    def _search(self, now: int) -> Call | None:
-        """Return the first call whose result no order explains; None: the order is renewed."""
-        if not self._unread.isdisjoint(self._read):
-            self._begin(self._orders.most)
-        recent = list(self._recent.values())
-        certain = min((call.started for call in recent if call.outcome is None), default=now + 1)
-        entries = [
-            entry
-            for entry in history_entries(_simpler(recent, self._read))
-            if entry.tick >= self._certain or not entry.call.answered
-        ]
-        self._orders.look_ahead(entries, is_all=False)
-        place = next((i for i, entry in enumerate(entries) if entry.tick >= certain), len(entries))
-        if failed := extend_with(self._orders, entries[:place]):
-            return self._search_more(now) if self._orders.left_out else failed
-        self._certain = certain
-        for call in recent:
-            last = call.ended if call.answered else call.started
-            if last is None or last >= certain:
+    def _find_mistake(self) -> tuple[int, Mistake] | None:
+        self._checker = self._checker or Linearizable(STORE_MODEL)
+        new, self._new = sorted(self._new), []
+        for self.tick, is_end, number in new:
+            call = self._calls[number]
+            if not is_end:
+                operation = self._operations[number] = call.as_operation()
+                operation.outcome = None  # It is not known in this tick.
+                self._checker.begin(operation)
                 continue
-            if call.answered or not call.rule.stores or call.value in self._read:
-                del self._recent[call.transaction]
-            elif not call.rule.exists:
-                del self._recent[call.transaction]
-                self._unread.add(call.value)
-        orders = self._orders.copy() if place < len(entries) else self._orders
-        orders.look_ahead(entries[place:])
-        if failed := extend_with(orders, entries[place:]):
-            return self._search_more(now) if orders.left_out else failed
-        self._value, self._used = orders.chosen()
+            operation = self._operations[number]
+            operation.ended, operation.outcome = call.ended, call.outcome
+            operation.text = call.answer
+            if mistake := self._checker.check(operation):
+                return number, mistake
         return None
-
-    def _search_more(self, now: int) -> Call | None:
-        """Search again with more orders."""
-        self._begin(BEAM_WIDTHS[BEAM_WIDTHS.index(self._orders.most) + 1])
-        return self._search(now)
 
 
 def check_history(key: str, calls: Sequence[Call]) -> LinearizabilityResult:
     """Return whether `calls` are linearizable, with an order or the first contradiction."""
+    monitor = LinearizabilityMonitor()
+    for call in sorted(calls, key=lambda call: call.ended or 0):
+        monitor.add_call(call)
     try:
-        if not all(call.rule.is_plain for call in calls):
-            return _check_with_model(key, calls)
-        orders, failed = _explained(calls)
-        if failed is None:
-            return LinearizabilityResult(key, calls, orders.transactions(), (), _LINEARIZABLE)
-        # Find the first result with which there was a contradiction.
-        ticks = sorted({call.ended or 0 for call in calls if call.answered})
-        place = bisect_left(
-            ticks, True, key=lambda tick: _explained(calls_as_of(calls, tick))[1] is not None
-        )
-        then = calls_as_of(calls, ticks[place])
-        orders, failed = _explained(then, looks_ahead=False)
-        assert failed is not None
-    except SearchLimitError as hard:
-        return LinearizabilityResult(key, calls, (), (), _TOO_HARD, hard.since)
-    found = smallest_contradiction(then, failed, ticks[place])
-    misplaced = tuple(call.transaction for call in found.calls)
-    if found.calls[-1].observes and misplaced[-1] in orders.transactions():
-        # Either of two results of one tick can be explained; the order leaves out the one named.
-        others = [call for call in then if call.transaction != misplaced[-1]]
-        with suppress(SearchLimitError):
-            orders, _ = _explained(others, looks_ahead=False)
-    return LinearizabilityResult(
-        key, calls, orders.transactions(), misplaced, found.text, ticks[place]
-    )
-
-
-def _model_check(calls: Iterable[Call]) -> ModelCheck:
-    check = ModelCheck()
-    for call in calls:
-        check.add_call(call)
-    return check
-
-
-def _check_with_model(key: str, calls: Sequence[Call]) -> LinearizabilityResult:
-    check = _model_check(calls)
-    found, order = check.contradiction(), tuple(check.checker.order())
+        found = monitor.contradiction()
+    except TooHardError as error:
+        text = describe_too_hard(f"key {key}", monitor.tick, error.overlap)
+        return LinearizabilityResult(key, calls, (), (), text, monitor.tick)
     if found is None:
-        return LinearizabilityResult(key, calls, order, (), _LINEARIZABLE)
-    misplaced, since = tuple(call.transaction for call in found.calls), found.calls[-1].ended
+        return LinearizabilityResult(key, calls, monitor.order(), (), _LINEARIZABLE)
+    misplaced, since = tuple(call.transaction for call in found.calls), monitor.tick
+    order = monitor.order()
+    if not found.reason:
+        then = calls_as_of(calls, since)
+        order, _ = _replay(then)
+        if found.calls[-1].observes and misplaced[-1] in order:
+            # Either of two results of one tick can be explained, so we leave out the one named.
+            order, _ = _replay([call for call in then if call.transaction != misplaced[-1]])
     return LinearizabilityResult(key, calls, order, misplaced, found.text, since, found.reason)
+
+
+def _replay(calls: Sequence[Call]) -> tuple[tuple[int, ...], Call | None]:
+    """Return an order of `calls` as far as there is one, and the first call that it cannot explain.
+
+    Unlike the monitor, this knows from the start which writes will be refused, so a read of such a
+    write's value is already wrong. The call is None if there is none, or the check is too hard.
+    """
+    checker, operations = Linearizable(STORE_MODEL), {call: call.as_operation() for call in calls}
+    moments = [(call.started, False, call.transaction, call) for call in calls if not call.observes]
+    moments += [(call.ended or 0, True, call.transaction, call) for call in calls if call.answered]
+    with suppress(TooHardError):
+        for _, is_end, _, call in sorted(moments):
+            if not is_end:
+                checker.begin(operations[call])
+            elif checker.check(operations[call]):
+                return tuple(checker.order()), call
+    return tuple(checker.order()), None
 
 
 def calls_as_of(calls: Iterable[Call], tick: int) -> list[Call]:
@@ -244,24 +178,6 @@ def calls_as_of(calls: Iterable[Call], tick: int) -> list[Call]:
         for call in calls
         if call.started <= tick
     ]
-
-
-def _explained(
-    calls: Sequence[Call], looks_ahead: bool = True
-) -> tuple[Linearizations, Call | None]:
-    """Return the orders that explain `calls`, and the first call that none explains, if any.
-
-    looks_ahead: False takes longer, but explains more calls before a contradiction.
-    """
-    entries = history_entries(_simpler(calls, _values_read(calls)))
-    for most in BEAM_WIDTHS:
-        orders = Linearizations(most=most)
-        if looks_ahead:
-            orders.look_ahead(entries)
-        failed = extend_with(orders, entries)
-        if failed is None or not orders.left_out:
-            break
-    return orders, failed
 
 
 # --- contradictions -------------------------------------------------------------------------------
@@ -303,7 +219,8 @@ def _after(call: Call) -> _KeyState:
     return _KeyState(True, call.value) if call.rule.stores else _KeyState(False)
 
 
-def smallest_contradiction(calls: Sequence[Call], failed: Call, tick: int) -> Contradiction:
+@lru_cache(maxsize=4)  # The search, the page and Why? each check the same run several times.
+def smallest_contradiction(calls: tuple[Call, ...], failed: Call, tick: int) -> Contradiction:
     """Return as few calls as possible that contradict each other since the results of `tick`.
 
     failed: a call that no order explains; it need not be among them.
@@ -381,7 +298,7 @@ def _blocked(calls: Sequence[Call], first: Call, then: Call) -> bool:
 
 def _fewest(calls: Sequence[Call]) -> list[Call]:
     """Return as few calls as possible that contradict each other whether or not others happened."""
-    entries = history_entries(_simpler(calls, _values_read(calls)))
+    history = [call.as_operation() for call in sorted(calls, key=lambda call: call.started)]
     must = {call.transaction: call for call in calls if call.answered}
     size = len(must) // 2
     while size:
@@ -389,8 +306,8 @@ def _fewest(calls: Sequence[Call]) -> list[Call]:
         for start in range(0, len(names), size):
             without = names[start : start + size]
             fewer = {name: call for name, call in must.items() if name not in without}
-            with suppress(SearchLimitError):
-                if extend_with(Linearizations(), entries, fewer) is not None:
+            with suppress(TooHardError):
+                if Linearizable(STORE_MODEL).is_contradiction(history, fewer):
                     must = fewer
         size //= 2
     return list(must.values())

@@ -12,13 +12,14 @@ from msgspec.structs import replace
 
 from ringscope.actions.line_parser import quote_word
 from ringscope.events import OperationEnded, OperationStarted, Outcome
+from ringscope.workloads.answers import answer_text
 from ringscope.workloads.declared import DeclaredWorkload
 from ringscope.workloads.shipped import Store
 from ringscope.workloads.workload import Operation, RefusedError
 
 STORE_MODEL = DeclaredWorkload(Store, ())
-#: These ask only whether the key exists, and write what the client has sent.  `order_search` is a
-#: faster way to check a history that has no others.
+#: These ask only whether the key exists, and write what the client has sent.  A contradiction
+#: among them gets a sentence of its own; for other kinds, the model's answer is quoted.
 _PLAIN_KINDS = ("create", "read", "update", "delete")
 
 
@@ -92,11 +93,17 @@ class Call(msgspec.Struct, frozen=True, gc=False):
         return replace(self, value=value, ended=event.tick, outcome=event.outcome)
 
     def as_operation(self) -> Operation:
-        """Return its start as `STORE_MODEL` takes it."""
+        """Return the call as `STORE_MODEL` takes it."""
         wanted = len(STORE_MODEL.operations[self.kind].arguments)
         words = (*self.operands, self.value or "")[:wanted]
         request = " ".join([self.kind, *map(quote_word, words)])
-        return Operation(self.transaction, self.kind, words, request, self.client, self.started)
+        asked = self.transaction, self.kind, words, request, self.client, self.started
+        return Operation(*asked, self.ended, self.outcome, self.answer)
+
+    @property
+    def answer(self) -> str:
+        """The value that a read has returned, in JSON."""
+        return answer_text(self.value) if self.returns else "null"
 
     @property
     def rule(self) -> CallRule:

@@ -16,7 +16,6 @@ from ringscope.events import (
 )
 from ringscope.history.properties.linearizability import LinearizabilityMonitor
 from ringscope.history.properties.missing_writes import MissingWrite, MissingWriteTracker
-from ringscope.history.properties.order_search import SearchLimitError
 from ringscope.history.properties.property import (
     DISTURBANCES,
     LivenessProperty,
@@ -29,6 +28,7 @@ from ringscope.history.properties.property import (
 from ringscope.history.properties.single_copy import Call
 from ringscope.history.waits import Cure
 from ringscope.scenario import Scenario
+from ringscope.workloads.checker import TooHardError, describe_too_hard
 
 #: Sentences name at most this many peers or faults.
 _NAMED = 6
@@ -266,10 +266,10 @@ class Consistency(Property):
             monitor = self._keys[key]
             assert monitor is not None
             try:
-                found = monitor.contradiction(now)
-            except SearchLimitError:
-                text = f"Key {key} had too many concurrent operations to check whether an order "
-                self._verdict = Verdict("open", f"{text}explains their results.", kind="too-hard")
+                found = monitor.contradiction()
+            except TooHardError as error:
+                text = describe_too_hard(f"key {key}", now, error.overlap)
+                self._verdict = Verdict("open", text, kind="too-hard")
                 self._keys[key] = None
                 continue
             if found is not None:

@@ -1,0 +1,153 @@
+"""Guess which write comes next in a linearizable order, from the values that answers show.
+
+If a read returns `[3, 1]`, then `append 3` probably came before `append 1`. The guesses only decide
+what `order_search` tries first. A wrong guess costs steps, but never causes a wrong verdict.
+"""
+
+import json
+from bisect import bisect_left
+from collections.abc import Iterator, Sequence
+from math import inf
+from typing import Any, NamedTuple
+
+from ringscope.workloads.model_states import IMPOSSIBLE, Effect
+from ringscope.workloads.workload import Operation
+
+#: How many writes of a chain such as `write 1`, `cas 1 2`, `cas 2 3` are followed.
+_MAX_CHAIN = 8
+
+
+class Hint(NamedTuple):
+    """What answers have shown about the value of a write, which is its last argument.
+
+    Attributes:
+        shown: The tick and the number of the first answer with the value, and its index there.
+        ahead: Writes whose `shown` is less than this probably came earlier.
+        not_before: The latest start of the writes that were shown before the value.
+        wanted_until: The latest start of an operation that has found the value.
+    """
+
+    shown: tuple[float, ...] = (inf,)
+    ahead: tuple[float, ...] = (inf,)
+    not_before: int = 0
+    wanted_until: int = -1
+
+
+class Entry:
+    """An operation as the search sees it.
+
+    Attributes:
+        ended: The tick of its answer; infinite if it has none.
+        effect: What it does to the model, given its answer.
+        is_read: Whether it changes nothing. This is also true of a refused write.
+        is_required: False if it may also never have happened, although it has an end.
+        sources: The writes whose values it has found.
+    """
+
+    hint = Hint()
+    sources: Sequence["Entry"] = ()
+    is_required = True
+
+    def __init__(self, operation: Operation, effect: Effect, is_read: bool) -> None:
+        self.operation, self.effect, self.is_read = operation, effect, is_read
+        self.started = operation.started
+        self.ended: float = inf
+
+
+class Guesses:
+    """Collects hints about the writes on one object, and ranks the writes with them."""
+
+    def __init__(self) -> None:
+        self._writers: dict[Any, Entry] = {}  # the latest write of each value
+        self._unseen_texts: dict[str, None] = {}
+        self._overwrites: dict[tuple[str, str], bool] = {}  # by the kinds of two writes
+        # Pairs of a tick and the latest start of the writes that had been shown by then.
+        self._latest_shown: list[tuple[float, int]] = [(-inf, 0)]
+
+    def add_write(self, entry: Entry) -> None:
+        """Note a write that has started."""
+        if arguments := entry.operation.arguments:
+            entry.sources = [self._writers[v] for v in arguments[:-1] if v in self._writers]
+            self._writers[arguments[-1]] = entry
+            if isinstance(arguments[-1], str):
+                self._unseen_texts[arguments[-1]] = None
+
+    def add_answer(self, entry: Entry, text: str) -> dict[Entry, Hint]:
+        """Note an answer in JSON. Return the earlier hints of the writes that it shows."""
+        if text != "null":
+            values = [int(text)] if text.isdigit() else self._values_in(json.loads(text))
+            shown = [self._writers[v] for v in values if v in self._writers]
+            entry.sources = [write for write in shown if write is not entry] or entry.sources
+        earlier: dict[Entry, Hint] = {}
+        not_before = self._latest_shown[bisect_left(self._latest_shown, (entry.started,)) - 1][1]
+        for index, write in enumerate(entry.sources):
+            not_before = max(not_before, write.started)
+            for depth in range(_MAX_CHAIN):
+                hint = earlier[write] = earlier.get(write, write.hint)
+                if hint.shown[0] == inf:
+                    place = entry.ended, entry.operation.number, index, -depth
+                    # Overlapping answers that consume their values, as of a queue, may be swapped.
+                    ahead = place if entry.is_read or index else (entry.started,)
+                    write.hint = Hint(place, ahead, not_before if not depth else 0, entry.started)
+                    self._unseen_texts.pop(write.operation.arguments[-1], None)  # type: ignore[arg-type]
+                elif hint.wanted_until < entry.started:
+                    write.hint = Hint(*hint[:3], entry.started)
+                if len(write.sources) != 1 or len(write.operation.arguments) < 2:
+                    break
+                write = write.sources[0]
+        if not_before > self._latest_shown[-1][1]:
+            self._latest_shown.append((entry.ended, not_before))
+        return earlier
+
+    def rank(self, writes: list[Entry], due: Entry, state: int) -> Iterator[Entry]:
+        """Yield all `writes`, beginning with the one that most likely comes next in `state`."""
+        writes.sort(key=lambda entry: (entry.hint.shown, entry.ended))
+        best = self._find_needed(writes, due, state) if len(writes) > 1 else None
+        if best:
+            for _ in range(2):  # a write that comes first may have to follow yet another one
+                earlier = (e for e in writes if self._precedes(e, best, due, state))
+                if not (first := next(earlier, None)):
+                    break
+                best = first
+            yield best
+        yield from (entry for entry in writes if entry is not best)
+
+    def _find_needed(self, writes: list[Entry], due: Entry, state: int) -> Entry | None:
+        """Return the due write if it fits, or else a write that brings the due answer closer."""
+        goal: Entry | None = due
+        for _ in range(_MAX_CHAIN):
+            if goal is None or goal.effect[state] != IMPOSSIBLE:
+                break
+            sources = [write for write in goal.sources if write in writes]
+            for write in sources[:1] or writes:
+                after = write.effect[state]
+                if after != IMPOSSIBLE and goal.effect[after] != IMPOSSIBLE:
+                    return write
+            goal = sources[0] if sources else None
+        return goal if goal in writes else None
+
+    def _precedes(self, write: Entry, target: Entry, due: Entry, state: int) -> bool:
+        hint, is_answered = write.hint, write.ended < inf
+        if write is target or hint.not_before > due.ended:
+            return False
+        if not (is_answered or due.ended <= hint.shown[0] < inf):
+            return False
+        kinds = write.operation.kind, target.operation.kind
+        if kinds not in self._overwrites:
+            after, alone = write.effect[state], target.effect[state]
+            if after in (IMPOSSIBLE, state) or IMPOSSIBLE in (alone, target.effect[after]):
+                return False
+            self._overwrites[kinds] = target.effect[after] == alone
+        if self._overwrites[kinds]:
+            is_likely = hint.wanted_until <= due.ended
+        else:
+            is_likely = hint.shown < target.hint.ahead or (is_answered and bool(write.sources))
+        return is_likely and write.effect[state] != IMPOSSIBLE
+
+    def _values_in(self, answer: Any) -> list[Any]:
+        if isinstance(answer, list | dict):
+            parts = answer.values() if isinstance(answer, dict) else answer
+            return [value for part in parts for value in self._values_in(part)]
+        if not isinstance(answer, str) or answer in self._writers:
+            return [answer]
+        return sorted((text for text in self._unseen_texts if text in answer), key=answer.find)

@@ -1,0 +1,237 @@
+"""Search for an order of operations in which a sequential model gives all their answers.
+
+The search is that of Wing and Gong [1], with Lowe's table of visited nodes [2]. Answers are sorted
+by their ends, and the first one that is not yet placed is *due*. Only an operation that started by
+the end of the due answer can come next. A write without an answer may be placed at any time after
+its start, or never. Deciding whether an order exists is NP-complete [3], so the search has a limit
+of steps. Four rules make it smaller without losing an order:
+
+1. An operation that changes nothing is placed as soon as its answer fits.
+2. Of interchangeable writes, only the one that ends first is tried.
+3. A node is skipped if an equal one was reached with a subset of its unanswered writes.
+4. An unanswered write is only followed by an operation to which it makes a difference.
+
+To find an order soon, the search follows the guesses of `order_guesses`, and prefers the paths that
+depart from them least often [4]. To rule out all orders soon, `is_impossible` checks a relaxed
+problem, which takes polynomial time for a register.
+
+[1] Wing and Gong, "Testing and Verifying Concurrent Objects", JPDC 17, 1993.
+[2] Lowe, "Testing for Linearizability", Concurrency and Computation 29(4), 2017.
+[3] Gibbons and Korach, "Testing Shared Memories", SIAM Journal on Computing 26(4), 1997.
+[4] Harvey and Ginsberg, "Limited Discrepancy Search", IJCAI 1995.
+"""
+
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from heapq import heappop, heappush
+from itertools import count
+from math import inf
+from typing import Any, TypeAlias
+
+from ringscope.workloads.checker import TooHardError
+from ringscope.workloads.model_states import IMPOSSIBLE, ModelStates
+from ringscope.workloads.order_guesses import Entry
+
+#: Running the model takes about as long as this many other steps.
+_STEPS_PER_RUN = 10
+#: Placing an unanswered write whose value no answer shows counts as this many departures.
+_UNLIKELY = 8
+
+#: The index of the due answer; a bit for each placed answer from that one on; a bit for each placed
+#: write without an answer; the model's state; the state before the last write if rule 4 applies;
+#: and the order so far, as nested pairs of its last entry and the rest.
+_Node: TypeAlias = tuple[int, int, int, int, int | None, Any]
+#: Sorts writes by how likely they come next, given the due answer and the state.
+Ranking: TypeAlias = Callable[[list[Entry], Entry, int], Iterable[Entry]]
+
+
+class OrderSearch:
+    """Orders operations, beginning in `state`. A method raises `TooHardError` after `max_steps`.
+
+    Args:
+        answered: The operations with an answer, sorted by their ends.
+        unanswered: The writes without an answer, sorted by their starts.
+        groups: Has equal values for interchangeable writes.
+    """
+
+    def __init__(
+        self,
+        model: ModelStates,
+        state: int,
+        answered: Sequence[Entry],
+        unanswered: Sequence[Entry],
+        groups: Mapping[Entry, Hashable],
+    ) -> None:
+        self._model, self._state, self._groups = model, state, groups
+        self._answered, self._unanswered = answered, unanswered
+        self._indexes = {entry: index for index, entry in enumerate(answered)}
+        self._bits = {entry: 1 << index for index, entry in enumerate(unanswered)}
+        self._group_bits: dict[Hashable, int] = {}
+        for entry, bit in self._bits.items():
+            self._group_bits[groups[entry]] = self._group_bits.get(groups[entry], 0) | bit
+        # A group's first write stands for all of them, so trying it costs little.
+        self._unlikely = sum(
+            bit
+            for entry, bit in self._bits.items()
+            if entry.operation.arguments and entry.hint.shown[0] == inf
+            if self._group_bits[groups[entry]] == bit
+        )
+        self._windows: list[tuple[list[Entry], list[Entry], int]] = []
+        self._not_started = sorted(answered, key=lambda entry: -entry.started)
+        self._steps = self._max_steps = 0
+
+    def find_order(self, max_steps: int, rank: Ranking, departure_cost: int) -> list[Entry] | None:
+        """Return an order that has all required answers, or None if there is none.
+
+        Args:
+            rank: Sorts the writes that can come next.
+            departure_cost: How many placed answers make up for one departure from the guesses.
+        """
+        self._limit(max_steps)
+        visited: dict[tuple[int, int, int], list[int]] = {}
+        queue: list[tuple[int, int, int, int, Iterator[_Node]]] = []
+        newest_first = count(0, -1)
+
+        def postpone(children: Iterator[_Node], departures: int, index: int) -> None:
+            priority = departures * departure_cost - index
+            heappush(queue, (priority, next(newest_first), departures, index, children))
+
+        postpone(iter([self._settle(0, 0, 0, self._state, None, None)]), 0, 0)
+        while queue:
+            _, _, departures, index, children = heappop(queue)
+            while node := next(children, None):
+                self._spend(4)
+                postpone(children, departures + 1, index)
+                index, placed, spent, state, _, path = node
+                if index == len(self._answered):
+                    return _unnest(path)
+                others = visited.setdefault((index, placed, state), [])
+                self._steps += len(others)
+                if others and any(not other & ~spent for other in others):
+                    break
+                others.append(spent)
+                if self._unlikely & self._window(index)[2] & ~spent:
+                    postpone(self._children(node, rank, without=0), departures + _UNLIKELY, index)
+                children = self._children(node, rank, without=self._unlikely)
+        return None
+
+    def is_impossible(self, max_steps: int) -> bool:
+        """Return True if a relaxed check proves that there is no order.
+
+        The check merges all orders that lead to the same state. For that state, it keeps the
+        answers that any of the orders has placed, and the writes that all of them have used. It
+        gives up on a model with many states, such as a queue.
+        """
+        self._limit(max_steps)
+        states = {self._state: (0, 0)}
+        used_by: dict[int, int] = {}  # for an answer's bit, the writes used whenever it is placed
+        moves: dict[Entry, int] = {}
+        for index, due in enumerate(self._answered):
+            reads, writes, started = self._window(index)
+            earlier, moves = moves, {e: 1 << self._indexes[e] for e in (*reads, *writes)}
+            for entry in self._first_of_groups(started):
+                # The first write of a group stands for all, so it may be used again and again.
+                is_single = self._group_bits[self._groups[entry]] == self._bits[entry]
+                moves[entry] = self._bits[entry] << len(self._answered) if is_single else 0
+            todo = {} if moves.keys() <= earlier.keys() else dict.fromkeys(states)
+            while todo:
+                del todo[state := next(iter(todo))]
+                self._spend(len(moves))
+                if len(states) > 64 + 4 * len(moves):
+                    return False
+                placed, used = states[state]
+                for entry, bit in moves.items():
+                    if used & bit or (after := entry.effect[state]) == IMPOSSIBLE:
+                        continue
+                    now_used = used if entry.is_read else used | bit
+                    used_by[bit] = used_by.get(bit, now_used) & now_used
+                    old = states.get(after, (0, now_used))
+                    merged = old[0] | placed | bit, old[1] & now_used
+                    if merged != old or after not in states:
+                        states[after], todo[after] = merged, None
+            if due.is_required:
+                bit = 1 << index
+                states = {s: (p, u | used_by[bit]) for s, (p, u) in states.items() if p & bit}
+                if not states:
+                    return True
+        return False
+
+    def _children(self, node: _Node, rank: Ranking, without: int) -> Iterator[_Node]:
+        """Yield the nodes that can follow; `without`: bits of unanswered writes to leave out."""
+        index, placed, spent, state, before, path = node
+        due = self._answered[index]
+        if not due.is_required:
+            yield self._settle(index, placed | 1, spent, state, None, path)
+        _, running, started = self._window(index)
+        firsts: dict[Hashable, Entry] = {}
+        for entry in running:
+            if not placed >> self._indexes[entry] - index & 1:
+                firsts.setdefault(self._groups[entry], entry)
+        writes = [*firsts.values(), *self._first_of_groups(started & ~spent & ~without)]
+        self._steps += len(running) + 2 * len(writes)
+        for entry in rank(writes, due, state):
+            after = entry.effect[state]
+            if after == IMPOSSIBLE or (before is not None and entry.effect[before] == after):
+                continue
+            if entry in self._indexes:
+                bit = 1 << self._indexes[entry] - index
+                since = None if entry.is_required else state
+                yield self._settle(index, placed | bit, spent, after, since, (entry, path))
+            elif after != state:
+                now_spent = spent | self._bits[entry]
+                yield self._settle(index, placed, now_spent, after, state, (entry, path))
+
+    def _settle(
+        self, index: int, placed: int, spent: int, state: int, before: int | None, path: Any
+    ) -> _Node:
+        """Return the node after placing all reads that fit, and moving on to the due answer."""
+        while True:
+            while placed & 1:
+                index, placed, before = index + 1, placed >> 1, None
+            if index < len(self._answered):
+                reads = self._window(index)[0]
+                self._steps += len(reads)
+                for entry in reads:
+                    bit = 1 << self._indexes[entry] - index
+                    if not placed & bit and entry.effect[state] != IMPOSSIBLE:
+                        placed, before, path = placed | bit, None, (entry, path)
+            if not placed & 1:
+                return index, placed, spent, state, before, path
+
+    def _window(self, index: int) -> tuple[list[Entry], list[Entry], int]:
+        """Return what is running when an answer ends: reads, writes, bits of unanswered writes."""
+        while len(self._windows) <= index:
+            first = len(self._windows)
+            reads, writes, started = self._windows[-1] if first else ([], [], 0)
+            now = self._answered[first].ended
+            running = [entry for entry in reads + writes if self._indexes[entry] >= first]
+            while self._not_started and self._not_started[-1].started <= now:
+                running.append(self._not_started.pop())
+            begun = started.bit_length()
+            while begun < len(self._unanswered) and self._unanswered[begun].started <= now:
+                begun += 1
+            running.sort(key=self._indexes.__getitem__)
+            reads, writes = [e for e in running if e.is_read], [e for e in running if not e.is_read]
+            self._windows.append((reads, writes, (1 << begun) - 1))
+        return self._windows[index]
+
+    def _first_of_groups(self, bits: int) -> Iterator[Entry]:
+        while bits:
+            entry = self._unanswered[(bits & -bits).bit_length() - 1]
+            bits &= ~self._group_bits[self._groups[entry]]
+            yield entry
+
+    def _limit(self, max_steps: int) -> None:
+        self._max_steps = self._steps + _STEPS_PER_RUN * self._model.runs + max_steps
+
+    def _spend(self, steps: int) -> None:
+        self._steps += steps
+        if self._steps + _STEPS_PER_RUN * self._model.runs > self._max_steps:
+            raise TooHardError
+
+
+def _unnest(path: Any) -> list[Entry]:
+    order = []
+    while path:
+        entry, path = path
+        order.append(entry)
+    return order[::-1]
