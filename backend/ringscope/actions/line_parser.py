@@ -3,6 +3,7 @@
 import re
 import unicodedata
 from collections.abc import Callable, Sequence
+from functools import lru_cache
 from typing import NamedTuple, Self, TypeVar
 
 from ringscope.intake.values import (
@@ -191,6 +192,7 @@ def tokenize(line: str) -> list[Token]:
     return words
 
 
+@lru_cache(maxsize=1024)
 def quote_word(text: str, is_key: bool = False) -> str:
     """Return a key or value as a word that stands for exactly this text, also when it is typed.
 

@@ -95,11 +95,15 @@ class SmallNet(EmulNet):
         hits: Hits = self.kind_effects.hits_on(now, posted) if self.kind_effects.by_kind else {}
         self.hits["store"], self.store.lost = hits, 0
         links, places = self._links, len(posted)
+        has_rules, in_time = bool(links.rules), []
         for number, envelope in enumerate(posted):
-            if (rules := links[envelope[0], envelope[1]]) or number in hits:
+            rules = links[envelope[:2]] if has_rules else ()
+            if rules or number in hits:
                 places += self._send(now, number, envelope, rules, hits.get(number, ()), places)
             else:
-                self._by_arrival[now + 1].append((now + 1, False, now, number, envelope))
+                in_time.append((now + 1, False, now, number, envelope))
+        if in_time:
+            self._by_arrival[now + 1] += in_time
         self.store.sent = len(posted) - self.store.lost
 
     def _send(

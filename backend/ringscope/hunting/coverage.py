@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from enum import Enum
 from functools import lru_cache
+from itertools import compress, starmap
 from typing import Any, TypeAlias
 
 import msgspec
@@ -32,7 +33,7 @@ Roles: TypeAlias = tuple[str, ...]
 
 _WORD = re.compile(r"[^\W\d][^\d\s]{0,23}( [^\d\s]+)?")
 _ROLES = str, bool, Enum
-_NO_ROLES = frozenset({int, dict, list, set, tuple, type(None)})  # quicker to tell
+_UNKNOWN = None, -1, ()
 #: A report names at most this many of one sort.
 _NAMED = 12
 #: A short report shows at most this many gaps in the code.
@@ -95,6 +96,14 @@ class Reached:
             self.states.setdefault(state, number)
 
 
+class _RoleTypes(dict[type, bool]):
+    """Whether a value of a type can be a role; a lookup is much faster than `isinstance`."""
+
+    def __missing__(self, kind: type) -> bool:
+        found = self[kind] = issubclass(kind, _ROLES)
+        return found
+
+
 class CoverageWatcher:
     """Looks at a cluster after each tick in which a peer of it takes a turn.
 
@@ -104,28 +113,37 @@ class CoverageWatcher:
     def __init__(self, cluster: Cluster, reached: Reached) -> None:
         self.roles: dict[int, Roles] = {}
         self._reached, self._host = reached, cluster.hosting
-        self._states: set[tuple[tuple[Roles, ...], frozenset[str]]] = set()
-        self._sorted: tuple[Roles, ...] = ()
-        self._known: dict[int, tuple[object, int, Roles]] = {}  # by peer: node, clock and roles
+        # By the roles of all peers, the kinds of messages that were sent together in a tick.
+        self._current_kinds: set[frozenset[str]] = set()
+        self._kinds: dict[tuple[Roles, ...], set[frozenset[str]]] = {(): self._current_kinds}
+        # By peer: its node, its clock, and the attributes that may be roles.
+        self._known: dict[int, tuple[object, int, Sequence[tuple[str, Any]]]] = {}
+        self._role_types = _RoleTypes()
         cluster.network.tap = self._look
         self._host.is_watched = False
         self._host.record_handlers()
         self._host.record_stakes(reached.at_stake)
 
     def _look(self, sent: Sequence[Envelope[Any]]) -> None:
-        roles, known = {}, self._known
-        for node in self._host.running_nodes():
-            last, now, own = known.get(node.id, (None, None, ()))
+        nodes, known = self._host.running_nodes(), self._known
+        can_be_role = self._role_types.__getitem__
+        has_changed = len(nodes) != len(self.roles)
+        for node in nodes:
+            last, now, before = known.get(node.id, _UNKNOWN)
             if node is not last or node.now != now:  # it has had a turn
-                own = ()
-                for name, value in vars(node).items():
-                    if type(value) not in _NO_ROLES and isinstance(value, _ROLES):
-                        own += _role(name, value)
-                known[node.id] = node, node.now, own
-            roles[node.id] = own
+                items, types = node.__dict__.items(), map(type, node.__dict__.values())
+                candidates = [*compress(items, map(can_be_role, types))]
+                known[node.id] = node, node.now, candidates
+                has_changed = has_changed or node is not last or candidates != before
+        if has_changed:
+            self._update_roles([node.id for node in nodes])
+        self._current_kinds.add(frozenset([one[2].kind for one in sent]))
+
+    def _update_roles(self, peers: Sequence[int]) -> None:
+        roles = {p: tuple(filter(None, starmap(_role, self._known[p][2]))) for p in peers}
         if roles != self.roles:
-            self.roles, self._sorted = roles, tuple(sorted(roles.values()))
-        self._states.add((self._sorted, frozenset([one[2].kind for one in sent])))
+            self.roles = roles
+            self._current_kinds = self._kinds.setdefault(tuple(sorted(roles.values())), set())
 
     def report(self, number: int) -> None:
         """Record what the run has reached, which has this number."""
@@ -133,17 +151,18 @@ class CoverageWatcher:
         reached.handlers.update(self._host.called_handlers())
         reached.branches.update(*self._host.taken_branches().values())
         reached.checks.paused_runs += self._host.has_exempted_pause()
-        for roles, kinds in self._states:
-            reached.states.setdefault(_digest(roles, kinds), number)
-            reached.messages |= kinds
+        for roles, ticks in self._kinds.items():
+            for kinds in ticks:
+                reached.states.setdefault(_digest(roles, kinds), number)
+            reached.messages.update(*ticks)
             reached.roles.update(*roles)
 
 
 @lru_cache(maxsize=4096, typed=True)
-def _role(name: str, value: str | bool | Enum) -> Roles:
-    """Return the role that an attribute with this value is, if it is one."""
+def _role(name: str, value: str | bool | Enum) -> str:
+    """Return the role that an attribute with this value is, or an empty text if it is none."""
     word = value.name if isinstance(value, Enum) else str(value)
-    return (f"{name} = {word}",) if name[0].islower() and _WORD.fullmatch(word) else ()
+    return f"{name} = {word}" if name[0].islower() and _WORD.fullmatch(word) else ""
 
 
 @lru_cache(maxsize=4096)

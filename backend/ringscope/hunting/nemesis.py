@@ -28,6 +28,7 @@ from ringscope.simulation.cluster import Cluster
 
 #: More messages in one tick than so many, and so many for each link, are a flood.
 _FLOOD, _FLOOD_PER_LINK = 200, 10
+_WINS = Trigger("wins")
 
 
 class Nemesis:
@@ -85,9 +86,12 @@ class Nemesis:
         self.replays.observe()
         apart, winners = self._out_of_reach(), self._winners
         # A lease of the old leader may end within a tick, so clients do not wait for the new one.
-        self._winners = sorted({*watch.showing(Trigger("wins"), 0, apart)}) if self._rushes else []
-        for peer in [*self._winners, *(one for one in watch.crowned() if one not in winners)]:
+        self._winners = sorted({*watch.showing(_WINS, 0, apart)}) if self._rushes else []
+        for peer in self._winners:
             self._clients.greet(peer)
+        for peer in watch.crowned():
+            if peer not in winners:
+                self._clients.greet(peer)
         if self._follows_steps:
             watch.note_steps(apart)
         for trigger in start.triggers if self._left else ():

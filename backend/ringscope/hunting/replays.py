@@ -4,8 +4,10 @@ A delay that is drawn beforehand seldom meets that moment.  But a copy does noth
 so the swarm can decide at that moment that there has been one, and write its line afterwards.
 """
 
+import pickle
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterator
+from functools import lru_cache
 
 from ringscope.actions.param_types import LinkSet
 from ringscope.emulnet.small_net import Held, SmallNet
@@ -46,10 +48,10 @@ class Replays:
                 if not old or _is_news(held, old[-1]):
                     old.append(held)
 
-    def send_to(self, peers: Iterable[int]) -> None:
+    def send_to(self, peers: Collection[int]) -> None:
         """Let each of `peers` get an old message of each kind and sender in the next tick."""
         dice, network = self._dice, self._network
-        if network is None:
+        if network is None or not peers:
             return
         for peer in sorted({*peers}):
             for old in self._old[peer].values() if len(self._done) < _MOST else ():
@@ -70,9 +72,13 @@ class Replays:
 
 def _is_news(held: Held, last: Held) -> bool:
     """Return whether a message was sent after the `last` one, and says something else."""
-    _, _, *place, (_, _, message) = held
-    _, _, *last_place, (_, _, last_message) = last
-    if place <= last_place or message.body == last_message.body:
+    message, last_message = held[4][2], last[4][2]
+    if held[2:4] <= last[2:4] or message.body == last_message.body:
         return False
     # Whether equal sets are packed alike differs from process to process.
-    return short_text(message.fields()) != short_text(last_message.fields())
+    return _summary(message.body) != _summary(last_message.body)
+
+
+@lru_cache(maxsize=256)  # A message is often sent to all peers, and compared with the next one.
+def _summary(body: bytes) -> str:
+    return short_text(pickle.loads(body))

@@ -401,11 +401,11 @@ def _run_batch(job: _Job, numbers: range) -> _Batch:
     """Run the schedules with these `numbers`, as far as there is time."""
     plan, faults, found, reached = job.plan, list[str](), list[Violated](), Reached()
     batch = _Batch(numbers[0], faults, found, reached)
-    with profile_of(job.sample).probing(), job.within(), deferred_gc(), suppress(OutOfTimeError):
+    with profile_of(job.sample).probing(), job.within(), suppress(OutOfTimeError):
         for number in numbers:
             try:
                 # The first schedule is always finished, so that no search ends without a result.
-                with until(inf if number == job.first else job.deadline):
+                with until(inf if number == job.first else job.deadline), deferred_gc():
                     drawn, violated = attempt(plan, number, job.promise, reached)
                 if gives_cause(drawn.scenario):
                     run = (drawn.played, number) if isinstance(drawn, Swarm) else drawn[:2]

@@ -97,6 +97,7 @@ def bare_scenario(scenario: Scenario, peers: int, ticks: int) -> Scenario:
     return scenario.with_(name=None, peers=peers, ticks=ticks, timeline=(), **none)
 
 
+@lru_cache(maxsize=16)
 def has_only_demo_lines(scenario: Scenario) -> bool:
     """Return whether it has no actions other than those of its node's own `SCENARIO`."""
     if scenario.has_course_schedule or not scenario.timeline:

@@ -38,6 +38,7 @@ class Watch:
         self._last_step = cluster.tick
         self._last_sent: dict[tuple[int, str], int] = {}
         self._stepping: list[int] = []
+        self._with_new_role: Sequence[int] = ()
         self.expecting: list[int] = []
         self._prominent = {one.name for one in triggers.prominent if one.sort == "role"}
         self.sent: Sequence[Envelope[Any]] = ()
@@ -54,6 +55,7 @@ class Watch:
         self._events, self._earlier_roles, self._roles = events, self._roles, roles
         self.heard, self.sent = self.sent, self._cluster.network.store_sent
         self.traffic.append(self.sent)
+        self._with_new_role = self._taking(None)
         if self._prominent and roles is not self._earlier_roles:
             leading = (one for one, own in roles.items() if not self._prominent.isdisjoint(own))
             self._clients.leaders = [*leading]
@@ -63,12 +65,14 @@ class Watch:
 
     def _note_senders(self) -> None:
         now, last, lull = self._cluster.tick, self._last_sent, self._dice.lull
-        self.expecting = [*self._taking(None), *self._clients.asked]
-        self.expecting += [one.peer for one in self._events if type(one) is PeerStarted]
+        self.expecting = expecting = [*self._with_new_role, *self._clients.asked]
+        for event in self._events:
+            if type(event) is PeerStarted:
+                expecting.append(event.peer)
         for source, _, message in self.sent:
-            if now - last.get((source, message.kind), -lull) >= lull:
-                self.expecting.append(source)
-            last[source, message.kind] = now
+            if now - last.get(sender := (source, message.kind), -lull) >= lull:
+                expecting.append(source)
+            last[sender] = now
         if self._commands:
             recent = (sent for sent, tick in last.items() if now - tick <= lull)
             self._clients.leaders = [peer for peer, kind in recent if kind in self._commands]
@@ -76,7 +80,7 @@ class Watch:
     def note_steps(self, apart: Collection[int]) -> None:
         """Find the peers within reach that have just taken a step; see `Trigger`."""
         peers = [
-            peer for peer in (*self._taking(None), *self._writing(_sizes)) if peer not in apart
+            peer for peer in (*self._with_new_role, *self._writing(_sizes)) if peer not in apart
         ]
         for source, target, message in self.sent:
             is_news = message.kind not in self._idle and message.kind not in self._kinds
@@ -130,12 +134,15 @@ class Watch:
             case _:
                 yield from self._messaging(trigger, silence)
 
-    def _taking(self, names: Collection[str] | None) -> Iterator[int]:
-        if self._roles is not self._earlier_roles:
-            for peer, own in self._roles.items():
-                before = self._earlier_roles.get(peer, own if names is None else ())
-                if any(role not in before and (names is None or role in names) for role in own):
-                    yield peer
+    def _taking(self, names: Collection[str] | None) -> Sequence[int]:
+        if self._roles is self._earlier_roles:
+            return ()
+        peers = []
+        for peer, own in self._roles.items():
+            before = self._earlier_roles.get(peer, own if names is None else ())
+            if any(role not in before and (names is None or role in names) for role in own):
+                peers.append(peer)
+        return peers
 
     def _messaging(self, trigger: Trigger, silence: int) -> Iterator[int]:
         now = self._cluster.tick
@@ -146,8 +153,8 @@ class Watch:
                     yield peer
                 self._last_seen[trigger, peer] = now
 
-    def crowned(self) -> Iterator[int]:
-        """Yield the peers that have just taken a prominent role."""
+    def crowned(self) -> Sequence[int]:
+        """Return the peers that have just taken a prominent role."""
         return self._taking(self._prominent)
 
     def leaders(self, peers: Sequence[int]) -> list[int]:

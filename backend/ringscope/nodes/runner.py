@@ -268,7 +268,7 @@ class NodeRunner:
         if allowance := host.allowance:
             if host.failures.stop:
                 return NEVER
-            self._room = min(allowance.room, MAX_MESSAGES)
+            self._room = allowance.room if allowance.room < MAX_MESSAGES else MAX_MESSAGES
         try:
             if ring is not self._ring or not self.is_running:
                 self._start_or_update(ring)
@@ -385,9 +385,9 @@ class NodeRunner:
         host = self._host
         if transaction and transaction not in host.clients.recent:
             transaction = 0  # else a timer that sets itself again would belong to it for ever
+        if handler is not self._current and host.called is not None:
+            host.called.add(getattr(handler, "__func__", None))
         self._transaction, self._current = transaction, handler
-        if (called := host.called) is not None:
-            called.add(getattr(handler, "__func__", None))
         if self._crash_points:
             result = self._call_at_risk(partial(handler, *arguments, **(fields or {})))
         else:

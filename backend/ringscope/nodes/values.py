@@ -16,6 +16,9 @@ SHOWN_CHARACTERS = 120
 #: Levels of containers inside containers that are described; this also ends cycles.
 _DEPTH = 6
 _SCALARS = (str, int, float, bytes)
+_PLAIN = frozenset({*_SCALARS, bool, type(None)})
+#: The most elements of a container that is described whole, even if only its beginning is shown.
+_FEW = 16
 _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+")
 
 
@@ -28,6 +31,8 @@ def describe(value: object, depth: int = _DEPTH, room: int = sys.maxsize) -> str
         return repr(value)
     if depth == 0:
         return "…"
+    if _is_like_repr(value):
+        return repr(value)
     inner = partial(describe, depth=depth - 1, room=room)
     if isinstance(value, dict):
         return "{" + _joined((f"{inner(k)}: {inner(v)}" for k, v in value.items()), room) + "}"
@@ -45,6 +50,15 @@ def describe(value: object, depth: int = _DEPTH, room: int = sys.maxsize) -> str
         fields = (f"{name}={inner(one)}" for name, one in vars(value).items())
         return f"{type(value).__name__}({_joined(fields, room)})"
     return without_addresses(repr(value))
+
+
+def _is_like_repr(value: Any) -> bool:
+    """Return whether `value` is a short container of scalars, which `repr` describes faster."""
+    kind = type(value)
+    if kind is dict and len(value) <= _FEW:
+        return _PLAIN.issuperset(map(type, (*value, *value.values())))
+    is_short = (kind is list or kind is tuple) and len(value) <= _FEW and len(value) != 1
+    return is_short and _PLAIN.issuperset(map(type, value))
 
 
 def is_plain_container(value: object) -> bool:

@@ -253,6 +253,9 @@ def _fields(snapshot: Snapshot) -> dict[str, Any]:
 # --- the file -------------------------------------------------------------------------------------
 
 
+#: A third faster than the default, for a file that is 2 % larger.
+_ZLIB_LEVEL = 5
+
 _PAGE = """<!doctype html>
 <html lang="en">
 <head>
@@ -283,7 +286,7 @@ def saved_page(saved: SavedRun, static: Path = STATIC_DIR) -> str:
         digest=b64encode(hashlib.sha256(script.encode()).digest()).decode(),
         title=escape(f"{saved.info.name} · Ringscope"),
         style=style.replace("</style", r"\3C/style"),
-        run=b64encode(zlib.compress(msgspec.json.encode(saved))).decode(),
+        run=b64encode(zlib.compress(msgspec.json.encode(saved), _ZLIB_LEVEL)).decode(),
         script=script,
     )
 

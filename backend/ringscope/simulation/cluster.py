@@ -243,7 +243,8 @@ class Cluster:
     def live_members(self) -> list[int]:
         """Return the numbers of the peers that are running members."""
         members = self.group.members()
-        if leaving := {*self.leaving, *self._host.doomed}:
+        if self.leaving or self._host.doomed:
+            leaving = {*self.leaving, *self._host.doomed}
             return [peer for peer in members if peer not in leaving]
         return members
 

@@ -15,7 +15,7 @@ history. All limits count steps, so the result is the same on every machine.
 """
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Collection, Hashable, Sequence
+from collections.abc import Callable, Collection, Hashable, Sequence
 from contextlib import suppress
 from copy import copy
 from dataclasses import replace
@@ -140,7 +140,7 @@ class Linearizable(Checker):
                 answered[-1].is_required = operation.number in required
             elif write and operation.is_answered:
                 del self._unanswered[operation]
-        return self._search_all(self._new_search(0, answered), len(answered)) is None
+        return self._search_all(answered) is None
 
     def _count(self, operation: Operation) -> None:
         """Count an answer as checked, unless a node without memory could have given it."""
@@ -219,10 +219,10 @@ class Linearizable(Checker):
         while True:
             answered = [entry for entry in order[kept:] if entry.ended < inf and entry is not new]
             answered = [*sorted(answered, key=lambda entry: entry.ended), new]
-            search = self._new_search(kept, answered)
             if not kept:
-                found = self._search_all(search, len(answered))
+                found = self._search_all(answered)
                 break
+            search = self._new_search(kept, answered, self._group_of)
             with suppress(TooHardError):
                 steps = _FEW_STEPS + _STEPS_PER_ANSWER * len(answered)
                 if found := search.find_order(steps, self._guesses.rank, _LOW_COST):
@@ -232,8 +232,9 @@ class Linearizable(Checker):
             self._replace_end(kept, found)
         return bool(found)
 
-    def _search_all(self, search: OrderSearch, answers: int) -> list[Entry] | None:
-        extra = _STEPS_PER_ANSWER * answers
+    def _search_all(self, answered: Sequence[Entry]) -> list[Entry] | None:
+        search = self._new_search(0, answered, self._group_of)
+        extra = _STEPS_PER_ANSWER * len(answered)
         with suppress(TooHardError):
             return search.find_order(_FEW_STEPS + extra, self._guesses.rank, _LOW_COST)
         # The relaxed check reaches states that no order reaches, where the model may well raise.
@@ -241,20 +242,27 @@ class Linearizable(Checker):
             if search.is_impossible(MAX_STEPS + 10 * extra):
                 return None
         with suppress(TooHardError):
+            # This smaller search can miss an order, so it proves nothing if it finds none.
+            smaller = self._new_search(0, answered, self._likely_group_of)
+            if found := smaller.find_order(MAX_STEPS // 4 + extra, self._guesses.rank, _LOW_COST):
+                return found
+        with suppress(TooHardError):
             return search.find_order(MAX_STEPS // 4 + extra, self._rank_as_before, _HIGH_COST)
         return search.find_order(MAX_STEPS + extra, self._guesses.rank, _LOW_COST)
 
     def _rank_as_before(self, writes: list[Entry], due: Entry, state: int) -> list[Entry]:
         return sorted(writes, key=lambda entry: (self._indexes.get(entry, inf), entry.ended))
 
-    def _new_search(self, kept: int, answered: Sequence[Entry]) -> OrderSearch:
+    def _new_search(
+        self, kept: int, answered: Sequence[Entry], group_of: Callable[[Entry], Hashable]
+    ) -> OrderSearch:
         """Return a search for what follows the first `kept` entries of the order."""
         unanswered = [
             entry
             for entry in self._unanswered.values()
             if entry.ended == inf and self._indexes.get(entry, kept) >= kept
         ]
-        groups = {e: self._group_of(e) for e in (*answered, *unanswered) if not e.is_read}
+        groups = {e: group_of(e) for e in (*answered, *unanswered) if not e.is_read}
         state = self._state_before[kept]
         return OrderSearch(self._states, state, answered, unanswered, groups)
 
@@ -264,6 +272,13 @@ class Linearizable(Checker):
         if self._opaque_kinds and arguments and not self._is_observed(arguments[-1]):
             arguments = arguments[:-1]
         return entry.operation.kind, arguments, entry.effect.answer, entry.is_required
+
+    def _likely_group_of(self, entry: Entry) -> Hashable:
+        """Like `_group_of`, but assume that values which no answer shows are interchangeable."""
+        if entry.hint.shown[0] < inf:
+            return self._group_of(entry)
+        operation = entry.operation
+        return operation.kind, operation.arguments[:-1], entry.effect.answer, entry.is_required
 
     def _is_observed(self, value: str | int) -> bool:
         return value in self._observed or answer_text(value) in self._observed

@@ -99,7 +99,9 @@ class LinearizabilityMonitor:
         number, mistake = found
         if self._is_plain:
             calls = calls_as_of(map(self._calls.__getitem__, sorted(self._calls)), self.tick)
-            failed = _replay(calls)[1] or self._calls[number]
+            failed = self._calls[number]
+            if any(c.ended == self.tick and c.outcome == "failure" and not c.reads for c in calls):
+                failed = _replay(calls)[1] or failed
             return smallest_contradiction(tuple(calls), failed, self.tick)
         result = phrasing.capitalize(describe_result(self._operations[number], STORE_MODEL))
         others = (self._calls[other.number] for other in mistake.others)
@@ -306,8 +308,10 @@ def _fewest(calls: Sequence[Call]) -> list[Call]:
         for start in range(0, len(names), size):
             without = names[start : start + size]
             fewer = {name: call for name, call in must.items() if name not in without}
+            last = max((call.ended or 0 for call in fewer.values()), default=-1)
+            earlier = [operation for operation in history if operation.started <= last]
             with suppress(TooHardError):
-                if Linearizable(STORE_MODEL).is_contradiction(history, fewer):
+                if Linearizable(STORE_MODEL).is_contradiction(earlier, fewer):
                     must = fewer
         size //= 2
     return list(must.values())

@@ -4,6 +4,8 @@ Member lists are compared by one hash each (`MembershipMatrix.rings`), so a tick
 as the changes in it, and a tick without changes costs nothing.
 """
 
+from operator import ne
+
 import numpy as np
 
 from ringscope.emulnet.effect import CUT
@@ -154,7 +156,7 @@ class Accuracy(Property):
             case PeerStarted(tick=tick, peer=peer):
                 self._started[peer] = tick if peer in self._started else -np.inf
             case MembersJoined() if not self._has_entries:
-                self._has_entries = not np.array_equal(event.observers, event.members)
+                self._has_entries = any(map(ne, event.observers, event.members))
             case MembersRemoved() if self._violation is None:
                 self._has_removals = True
                 self._check(event)

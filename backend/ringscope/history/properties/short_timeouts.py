@@ -18,6 +18,7 @@ from ringscope.phrasing import pluralize
 
 #: A query, another one if a version was too old or a promise is left, and the write or repair.
 _MOST_ROUNDS = 3
+_TICKS_PER_ROUND = 2
 
 
 class ShortTimeouts:
@@ -73,6 +74,9 @@ class ShortTimeouts:
     def _decide(self, operation: OperationStarted, now: int) -> int | None:
         """Count an operation if it lacked time, or return the tick that will tell."""
         scenario, writers = self._context.scenario, self._writers.get(operation.key, ())
+        is_delayed = any(one.delay and one.cleared > operation.tick for one in self._obstacles())
+        if not is_delayed and scenario.operation_timeout >= _TICKS_PER_ROUND * _MOST_ROUNDS:
+            return None  # Without a delay, the rounds either end in time or never.
         has_rival = any(self._is_rival(one, operation) for one in writers if one is not operation)
         rounds = OPERATIONS[operation.kind].rounds
         end = self._end(operation, _MOST_ROUNDS if self._has_past and not has_rival else rounds)
