@@ -4,11 +4,14 @@ import re
 from collections import deque
 from copy import deepcopy
 from dataclasses import dataclass, replace
+from pathlib import Path
 from random import Random
 
 import pytest
+from click.testing import CliRunner
 
 import ringscope as rs
+from ringscope.cli import main
 from ringscope.history.properties.linearizability import check_history
 from ringscope.history.properties.single_copy import Call
 from ringscope.workloads import LinKv, Operation, Store, linearizable
@@ -348,3 +351,13 @@ def test_few_states_of_a_long_queue_are_kept_and_the_others_come_back():
         states.apply(passed[300], Operation(0, "enqueue", (301,), "again", 1, 0))[1] == passed[301]
     )
     assert states.apply(passed[300], Operation(0, "dequeue", (), "dequeue", 1, 0))[0] == "1"
+
+
+@pytest.mark.slow
+def test_a_search_of_a_correct_queue_decides_every_history():
+    node = str(Path(__file__).with_name("one_queue.py"))
+    result = CliRunner().invoke(
+        main, ["hunt", node, "--schedules", "300", "--count", "--jobs", "1"]
+    )
+    assert result.exit_code == 0
+    assert re.search(r"consistency: checked in 2\d\d of 300 schedules\.", result.stdout)

@@ -154,7 +154,7 @@ WRONG = [
      LOCK, "10 ACQUIRE ann VIA 1", "20 ACQUIRE bob VIA 2"),
     ("Peer 2 refused “release ann” at tick 20. But peer 1 confirmed “acquire ann” at tick 10, and after that the model demands success.",
      LOCK, "10 ACQUIRE ann VIA 1", "20 RELEASE ann VIA 2"),
-    ("Peer 1 answered “read x” with 1 at tick 30. But peer 2 confirmed “write x 2” at tick 20, and after that the model demands the answer 2.",
+    ("Peer 1 answered “read x” with 1 at tick 30. But peer 2 confirmed “write x 2” at tick 20, and after that and “write x 3” the model demands the answer 3.",
      LOCAL_REGISTER, "10 WRITE x 1 VIA 1", "20 WRITE x 2 VIA 2", "25 WRITE x 3 VIA 3", "30 READ x VIA 1"),
     ("Nothing had changed before, so the model demands a refusal.",
      LOCAL_REGISTER.replace("get(key))", "get(key, 0))"), "10 READ x"),

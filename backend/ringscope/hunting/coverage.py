@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from enum import Enum
 from functools import lru_cache
-from itertools import compress, starmap
+from itertools import chain, compress, starmap
 from typing import Any, TypeAlias
 
 import msgspec
@@ -140,7 +140,7 @@ class CoverageWatcher:
         self._current_kinds.add(frozenset([one[2].kind for one in sent]))
 
     def _update_roles(self, peers: Sequence[int]) -> None:
-        roles = {p: tuple(filter(None, starmap(_role, self._known[p][2]))) for p in peers}
+        roles = {peer: tuple(chain(*starmap(_role, self._known[peer][2]))) for peer in peers}
         if roles != self.roles:
             self.roles = roles
             self._current_kinds = self._kinds.setdefault(tuple(sorted(roles.values())), set())
@@ -159,10 +159,10 @@ class CoverageWatcher:
 
 
 @lru_cache(maxsize=4096, typed=True)
-def _role(name: str, value: str | bool | Enum) -> str:
-    """Return the role that an attribute with this value is, or an empty text if it is none."""
+def _role(name: str, value: str | bool | Enum) -> Roles:
+    """Return the role that an attribute with this value is, if it is one."""
     word = value.name if isinstance(value, Enum) else str(value)
-    return f"{name} = {word}" if name[0].islower() and _WORD.fullmatch(word) else ""
+    return (f"{name} = {word}",) if name[0].islower() and _WORD.fullmatch(word) else ()
 
 
 @lru_cache(maxsize=4096)

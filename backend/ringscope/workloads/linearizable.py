@@ -227,7 +227,9 @@ class Linearizable(Checker):
                 steps = _FEW_STEPS + _STEPS_PER_ANSWER * len(answered)
                 if found := search.find_order(steps, self._guesses.rank, _LOW_COST):
                     break
-            kept = max(0, kept - 4 - 3 * (valid - kept))
+            length = 4 * (valid - kept + 1)
+            # Only the search of the whole history can prove a mistake, so we start it early.
+            kept = valid - length if 3 * length < valid else 0
         if found:
             self._replace_end(kept, found)
         return bool(found)

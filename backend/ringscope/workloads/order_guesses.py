@@ -102,8 +102,7 @@ class Guesses:
     def rank(self, writes: list[Entry], due: Entry, state: int) -> Iterator[Entry]:
         """Yield all `writes`, beginning with the one that most likely comes next in `state`."""
         writes.sort(key=lambda entry: (entry.hint.shown, entry.ended))
-        best = self._find_needed(writes, due, state) if len(writes) > 1 else None
-        if best:
+        if best := self._find_needed(writes, due, state):
             for _ in range(2):  # a write that comes first may have to follow yet another one
                 earlier = (e for e in writes if self._precedes(e, best, due, state))
                 if not (first := next(earlier, None)):

@@ -168,7 +168,7 @@ class OrderSearch:
                 firsts.setdefault(self._groups[entry], entry)
         writes = [*firsts.values(), *self._first_of_groups(started & ~spent & ~without)]
         self._steps += len(running) + 2 * len(writes)
-        for entry in rank(writes, due, state):
+        for entry in rank(writes, due, state) if len(writes) > 1 else writes:
             after = entry.effect[state]
             if after == IMPOSSIBLE or (before is not None and entry.effect[before] == after):
                 continue
