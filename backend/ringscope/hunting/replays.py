@@ -4,7 +4,6 @@ A delay that is drawn beforehand seldom meets that moment.  But a copy does noth
 so the swarm can decide at that moment that there has been one, and write its line afterwards.
 """
 
-import pickle
 from collections import defaultdict
 from collections.abc import Collection, Iterator
 from functools import lru_cache
@@ -15,7 +14,7 @@ from ringscope.faults.messages import DuplicateMessage
 from ringscope.hunting.parts import Triggers
 from ringscope.hunting.values import Dice
 from ringscope.hunting.watch import Watch
-from ringscope.nodes.values import short_text
+from ringscope.nodes.values import NodeMessage, short_text
 from ringscope.simulation.cluster import Cluster
 
 #: The most replays of a schedule; each is a line that shrinking has to rule out.
@@ -76,9 +75,9 @@ def _is_news(held: Held, last: Held) -> bool:
     if held[2:4] <= last[2:4] or message.body == last_message.body:
         return False
     # Whether equal sets are packed alike differs from process to process.
-    return _summary(message.body) != _summary(last_message.body)
+    return _summary(message) != _summary(last_message)
 
 
 @lru_cache(maxsize=256)  # A message is often sent to all peers, and compared with the next one.
-def _summary(body: bytes) -> str:
-    return short_text(pickle.loads(body))
+def _summary(message: NodeMessage) -> str:
+    return short_text(message.fields())

@@ -235,6 +235,7 @@ class Linearizable(Checker):
         return bool(found)
 
     def _search_all(self, answered: Sequence[Entry]) -> list[Entry] | None:
+        """Return an order of the whole history, or None if it is proven that there is none."""
         search = self._new_search(0, answered, self._group_of)
         extra = _STEPS_PER_ANSWER * len(answered)
         with suppress(TooHardError):

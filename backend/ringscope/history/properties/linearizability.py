@@ -62,7 +62,7 @@ class LinearizabilityMonitor:
     """Checks the calls on one key while they happen, each result in its tick.
 
     Attributes:
-        tick: That of the last result that was checked.
+        tick: After `contradiction` has found one or has given up, the tick of that result.
     """
 
     def __init__(self) -> None:
