@@ -39,7 +39,7 @@ from ringscope.workloads.shipped import OPAQUE_KINDS
 from ringscope.workloads.workload import Operation
 
 #: The limit of a search of all orders for one answer, in steps.
-MAX_STEPS = 1_000_000
+MAX_STEPS = 600_000
 #: The steps of a quick attempt.
 _FEW_STEPS = 2_000
 #: Further steps for each answer, so that length alone does not make a history too hard.
