@@ -322,6 +322,15 @@ def test_what_is_too_hard_names_the_overlapping_operations_and_what_to_do(monkey
     )
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("ended", [3, None])
+def test_a_wrong_answer_of_a_queue_is_found_after_seven_overlapping_writes(ended):
+    operations = operations_of(
+        *((1, ended, f"enqueue {n}") for n in range(7)), (9, 9, "dequeue", 99)
+    )
+    assert check(DeclaredWorkload(Queue, ()), operations)[1] is operations[-1]
+
+
 def test_writes_of_values_that_no_one_reads_do_not_make_a_history_hard(monkeypatch):
     """Without grouping them, a million sets of these writes would have to be ruled out."""
     monkeypatch.setattr(linearizable, "MAX_STEPS", 20_000)

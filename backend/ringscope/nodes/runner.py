@@ -268,7 +268,7 @@ class NodeRunner:
         if allowance := host.allowance:
             if host.failures.stop:
                 return NEVER
-            self._room = allowance.room if allowance.room < MAX_MESSAGES else MAX_MESSAGES
+            self._room = min(allowance.room, MAX_MESSAGES)
         try:
             if ring is not self._ring or not self.is_running:
                 self._start_or_update(ring)

@@ -20,7 +20,7 @@ from ringscope.user_classes import own_copies, own_members
 from ringscope.workloads.always_true import ClassSource
 from ringscope.workloads.shipped import SUBJECTS, WORKLOADS, Natural, UniqueIds
 from ringscope.workloads.vacuous import can_fail
-from ringscope.workloads.workload import Convergent, Workload
+from ringscope.workloads.workload import Convergent, RefusedError, Workload
 
 #: Whole numbers are exact up to here in any language that reads JSON.
 _LARGEST = 2**53
@@ -307,11 +307,13 @@ class DeclaredWorkload:
         return model
 
     @contextmanager
-    def running(self, what: str) -> Iterator[None]:
+    def running(self, what: str, may_refuse: bool = False) -> Iterator[None]:
         """Turn an exception in the workload's code into a `WorkloadError` with its line."""
         try:
             yield
         except (Exception, SystemExit) as error:
+            if may_refuse and isinstance(error, RefusedError):
+                raise
             methods = filter(isfunction, self.members.values())
             files, where = {one.__code__.co_filename for one in methods}, None
             for frame, line in walk_tb(error.__traceback__):

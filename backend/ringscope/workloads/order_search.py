@@ -35,6 +35,9 @@ from ringscope.workloads.order_guesses import Entry
 _STEPS_PER_RUN = 10
 #: Placing an unanswered write whose value no answer shows counts as this many departures.
 _UNLIKELY = 8
+#: A register has about one state for each running write. The relaxed check gives up on a model
+#: with far more, whose states would only keep multiplying.
+_SPARE_STATES, _STATES_PER_MOVE = 64, 4
 
 #: The index of the due answer; a bit for each placed answer from that one on; a bit for each placed
 #: write without an answer; the model's state; the state before the last write if rule 4 applies;
@@ -136,7 +139,7 @@ class OrderSearch:
             while todo:
                 del todo[state := next(iter(todo))]
                 self._spend(len(moves))
-                if len(states) > 64 + 4 * len(moves):
+                if len(states) > _SPARE_STATES + _STATES_PER_MOVE * len(moves):
                     return False
                 placed, used = states[state]
                 for entry, bit in moves.items():
@@ -235,3 +238,6 @@ def _unnest(path: Any) -> list[Entry]:
         entry, path = path
         order.append(entry)
     return order[::-1]
+
+
+SearchLimitError = TooHardError  # its name in release 0.11

@@ -88,8 +88,11 @@ class LinearizabilityMonitor:
             self._value = apply_call(self._value, call) if self._is_plain else REFUSED
             self._sequence.append(call.transaction)
 
-    def contradiction(self) -> Contradiction | None:
+    def contradiction(self, now: int | None = None) -> Contradiction | None:
         """Return the first contradiction among the calls added so far, if there is one.
+
+        Args:
+            now: Ignored. Programs for release 0.11 pass the current tick.
 
         Raises:
             TooHardError: If the checker reaches its limit.
