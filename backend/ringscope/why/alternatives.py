@@ -1,4 +1,9 @@
-"""Alternatives: how operations end in the same run without some of its actions."""
+"""Compute how operations would have ended in a slightly different run.
+
+An *alternative* is the same run with one change: some actions are left out, the timeout is
+different, or some restarts keep their disks. Alternatives are expensive, so they are cached and
+share a work budget.
+"""
 
 from bisect import bisect_left
 from collections import Counter, defaultdict
@@ -15,15 +20,15 @@ from ringscope.scenario import Scenario
 from ringscope.simulation.rerun import ComputedTick, Rerun
 from ringscope.why.minimal_causes import Actions
 
-#: An operation takes about as long to compute as this many ticks without any.
+#: Computing an operation costs about as much as computing this many idle ticks.
 OPERATION_TICKS = 5
-#: Taking over this many events from the run itself takes about as long as one such tick.
+#: Copying this many events from the original run costs about as much as one idle tick.
 _EVENTS_PER_TICK = 4
 _FOLLOWED = frozenset({ActionRejected, *AnswerTracker.events})
 
 
 class _Request(NamedTuple):
-    """The line of an operation without its coordinator."""
+    """The scenario line of a client operation, without its coordinator."""
 
     tick: int
     kind: str
@@ -33,9 +38,10 @@ class _Request(NamedTuple):
 
 
 class RequestId(NamedTuple):
-    """Identifies an operation in all alternatives, where transaction and coordinator may differ.
+    """Identifies a client operation across a run and all of its alternatives.
 
-    number: of equal requests before it, including rejected ones.
+    The transaction number and the coordinator cannot be used for this, because they may differ
+    between the runs. `number` counts the earlier equal requests, including rejected requests.
     """
 
     request: _Request
@@ -43,11 +49,16 @@ class RequestId(NamedTuple):
 
 
 class WorkLimitError(Exception):
-    """An answer needs more runs than are allowed."""
+    """Raised when an explanation needs more reruns than the work budget allows."""
 
 
 class CallTracker:
-    """Collects the calls of a run: `calls` by key and transaction, `ids` by transaction."""
+    """Collects the client operations ("calls") of a run, with their results.
+
+    Attributes:
+        calls: The operations by key, and then by transaction number.
+        ids: The `RequestId` of each transaction number.
+    """
 
     def __init__(self, scenario: Scenario | None = None) -> None:
         self._judged = AnswerTracker(scenario) if scenario and scenario.workload else None
@@ -55,19 +66,20 @@ class CallTracker:
         self.ids: dict[int, RequestId] = {}
         self._transactions: dict[RequestId, int] = {}
         self._requests: Counter[_Request] = Counter()
-        self._running: dict[str, dict[int, int]] = defaultdict(dict)  # their first ticks
+        # The start tick of each running operation, by key and transaction number.
+        self._running: dict[str, dict[int, int]] = defaultdict(dict)
         self._answers: dict[str, KeyAnswers] = {}
         self._events: list[AnyEvent] = []
         self._tick = -1
         self._is_finished = False
 
     def on_tick(self, tick: ComputedTick) -> None:
-        """Process the next tick."""
+        """Record the operations that started, ended or were rejected in `tick`."""
         self._tick, self._is_finished = tick.number, tick.cluster.finished
         self._take([event for event in tick.events if type(event) in _FOLLOWED])
 
     def begin_like(self, other: "CallTracker", tick: int) -> int:
-        """Take over what `other` had seen before `tick`; return the number of these events."""
+        """Copy the events that `other` recorded before `tick`, and return how many there were."""
         count = bisect_left(other._events, tick, key=lambda event: event.tick)
         self._take(other._events[:count])
         return count
@@ -95,11 +107,16 @@ class CallTracker:
         return RequestId(request, self._requests[request] - 1)
 
     def find(self, wanted: RequestId) -> Call | None:
-        """Return the call of a request; None if it has not started."""
+        """Return the operation with this request id, or None if it has not started."""
         return self.calls[wanted.request.key].get(self._transactions.get(wanted, 0))
 
     def is_settled(self, wanted: RequestId) -> bool:
-        """Return whether a request is over, and so are all whose results can make it wrong."""
+        """Return whether later ticks can no longer change the verdict on an operation.
+
+        That is so once the operation has ended, and so have all concurrent operations on its key,
+        whose results could make it wrong. An operation that was due but did not start is settled
+        too.
+        """
         call, request = self.find(wanted), wanted.request
         if call is None or self._is_finished:
             return request.tick <= self._tick
@@ -107,7 +124,10 @@ class CallTracker:
         return call.ended is not None and all(started > call.ended for started in running)
 
     def checked_answers(self, key: str) -> KeyAnswers:
-        """Return which answers about `key` are wrong; call it after the last tick."""
+        """Check the results of all operations on `key`, and return which of them are wrong.
+
+        Call this only after the last tick, because the result is cached.
+        """
         if self._judged:
             return self._judged.objects[key].answers(self.calls[key])
         if key not in self._answers:
@@ -115,7 +135,11 @@ class CallTracker:
         return self._answers[key]
 
     def actions_of(self, transaction: int) -> Actions:
-        """Return the line of an operation, with and without `VIA`; empty if it has a twin."""
+        """Return the actions to cancel in order to leave one operation out of the run.
+
+        These are two forms of its scenario line: with and without `VIA` (the coordinator). The set
+        is empty if the run has an equal request, since the two cannot be told apart.
+        """
         tick, kind, key, operands, value = asked = self.ids[transaction].request
         if self._requests[asked] > 1:
             return Actions()
@@ -127,12 +151,15 @@ class CallTracker:
 
 
 class Alternatives:
-    """Computes alternatives of a run, each at most twice for any number of operations.
+    """Computes and caches variants of a run, such as the run without some of its actions.
 
-    An alternative is played only from the checkpoint before its first missing action.
+    Each variant is computed at most twice, however many operations need it. A run without some
+    actions starts from the last checkpoint before the first of them.
 
-    calls: those of the run itself; wanted: all operations that will be asked about.
-    max_work: ticks that may be computed, with `OPERATION_TICKS` for each operation.
+    Args:
+        calls: The operations of the original run.
+        wanted: All operations that will be explained.
+        max_work: The work budget, in ticks. Each operation costs `OPERATION_TICKS` extra.
     """
 
     def __init__(
@@ -142,21 +169,23 @@ class Alternatives:
         self._work_left = self._work_for_timeouts = max_work
         self.is_limited = max_work < inf
         shared = rerun.cache.alternatives
-        #: By what is missing or changed.
+        #: The cached alternatives, by the change that was made to the run.
         self._known: dict[object, CallTracker] = {} if shared is None else shared
 
     def without(self, actions: Actions, wanted: RequestId) -> CallTracker:
-        """Return the calls of the run without `actions`, at least until `wanted` is settled.
+        """Run the scenario without `actions`, and return its client operations.
 
-        Raises `WorkLimitError`.
+        The run may stop as soon as the result of the operation `wanted` is final. Raises
+        `WorkLimitError` if the work budget is used up.
         """
         rerun = self._rerun
         return self._calls(actions, wanted, lambda: rerun.ticks_without(actions, rerun.until))
 
     def with_timeout(self, ticks: int, wanted: RequestId) -> CallTracker:
-        """Return, like `without`, the calls of the run with another `OPERATION_TIMEOUT`.
+        """Run the scenario with an `OPERATION_TIMEOUT` of `ticks`, and return its operations.
 
-        These runs only give advice, so they take no work from those that prove causes.
+        Works like `without`. These runs only serve to give advice, so they have a separate work
+        budget and cannot starve the runs that prove causes.
         """
         for_causes, self._work_left = self._work_left, self._work_for_timeouts
         try:
@@ -165,7 +194,7 @@ class Alternatives:
             self._work_left, self._work_for_timeouts = for_causes, self._work_left
 
     def with_disks(self, restarts: Actions, wanted: RequestId) -> CallTracker:
-        """Return, like `without`, the calls of the run in which these restarts have `KEEP`."""
+        """Rerun with `KEEP` (keep the disk) added to `restarts`, and return the operations."""
         kept = {one: one.replace(keep=True) for one in restarts}
         return self._calls(("KEEP", restarts), wanted, lambda: self._rerun.ticks_with(kept))
 
@@ -191,17 +220,20 @@ class Alternatives:
         return calls
 
     def require_work_left(self) -> None:
-        """Raise `WorkLimitError` if no further run is allowed."""
+        """Raise `WorkLimitError` if the work budget is used up."""
         if self._work_left <= 0:
             raise WorkLimitError
 
     def spend(self, calls: int) -> None:
-        """Count the work of weighing so many calls of handlers; raises `WorkLimitError`."""
+        """Charge the work budget for ranking `calls` handler calls.
+
+        Raises `WorkLimitError` if the budget was already used up.
+        """
         self.require_work_left()
         self._work_left -= calls / _EVENTS_PER_TICK
 
     def count_work(self, tick: ComputedTick) -> None:
-        """Count a tick that was computed for an answer."""
+        """Charge the work budget for one computed tick and the operations that started in it."""
         operations = sum(type(event) is OperationStarted for event in tick.events)
         self._work_left -= 1 + OPERATION_TICKS * operations
 

@@ -1,4 +1,7 @@
-"""Possible root causes of an effect: faults, crashes and starts of peers."""
+"""Collect the possible root causes of an effect, and turn them into facts and steps.
+
+The candidates are *incidents*: lasting faults, and crashes, leaves and starts of peers.
+"""
 
 from collections import Counter, defaultdict
 from collections.abc import Container, Iterable, Iterator, Sequence
@@ -31,7 +34,7 @@ _Fact = TypeVar("_Fact", bound=Fact)
 
 
 def fault_fact(incident: Incident) -> FaultActive:
-    """Return the beginning of a lasting fault as a fact."""
+    """Return the fact that describes the start of a lasting fault."""
     fault = incident.fault
     assert fault is not None
     peers = () if incident.peer is None else (incident.peer,)
@@ -40,7 +43,7 @@ def fault_fact(incident: Incident) -> FaultActive:
 
 
 def change_fact(incident: Incident) -> PeersChanged:
-    """Return a start or a stop of a peer as a fact."""
+    """Return the fact that describes the start, crash or leave of a peer."""
     assert incident.kind != "fault"
     assert incident.peer is not None
     action, error = incident.action, incident.error
@@ -59,22 +62,26 @@ def change_fact(incident: Incident) -> PeersChanged:
 
 
 def lost_disk(incident: Incident) -> bool:
-    """Return whether a peer came back by a `RESTART` without `KEEP`."""
+    """Return whether the incident is a `RESTART` without `KEEP`, which wipes the peer's disk."""
     action = incident.action
     return incident.kind == "returned" and isinstance(action, Restart) and not action.keep
 
 
 def incident_steps(causes: Sequence[Incident], part: Part = "root") -> Iterator[ExplanationStep]:
-    """Yield a step for each cause, and one for all peers that an action took down in a tick."""
+    """Yield the explanation steps that describe these incidents.
+
+    Incidents that differ only in their peer share one step. `part` is the role of the steps.
+    """
     leaves = {cause.action for cause in causes if cause.kind == "leaving"}
     told = [one for one in causes if one.kind != "left" or one.action not in leaves]
-    told = [one for one in told if not isinstance(one.fault, StepCrash)]  # its crash says it all
+    # A `StepCrash` fault needs no step, because the crash that it causes has one.
+    told = [one for one in told if not isinstance(one.fault, StepCrash)]
     for fact in merged(fault_fact(one) if one.fault else change_fact(one) for one in told):
         yield new_step(fact, part)
 
 
 def merged(facts: Iterable[_Fact]) -> list[_Fact]:
-    """Return these facts with one for all that differ only in their peers."""
+    """Merge facts that differ only in their peers into one fact that lists all these peers."""
     alike: dict[str, list[_Fact]] = defaultdict(list)
     for fact in facts:
         alike[repr(replace(fact, peers=()))].append(fact)
@@ -85,14 +92,18 @@ def merged(facts: Iterable[_Fact]) -> list[_Fact]:
 
 
 def lines_of(causes: Iterable[Incident]) -> tuple[str, ...]:
-    """Return the lines of the actions behind `causes`, each once."""
+    """Return the scenario lines that caused these incidents, without duplicates."""
     return tuple(map(str, actions_of(causes)))
 
 
 def doubts(
     causes: Causes, tick: int, transaction: int = 0, name: str = "", pair: Sequence[int] = ()
 ) -> list[MaybeLuck]:
-    """Return the doubtful causes of an effect in `tick` as a fact, if there are any."""
+    """Return a list with one fact that names the doubtful causes, or [] if there are none.
+
+    `tick` is the tick of the effect. The effect is identified by a `transaction` number, a property
+    `name`, or the (observer, member) `pair` of a suspicion or removal.
+    """
     lines = tuple(map(str, causes.doubtful))
     return [MaybeLuck(tick, pair, lines, bool(causes.roots), transaction, name)] if lines else []
 
@@ -103,7 +114,11 @@ def noticed(
     members: Container[int],
     by: Container[int] | None = None,
 ) -> list[MembersNoticed]:
-    """Return one fact for what `events` say about `members`, if any; by: only these observers."""
+    """Summarise in one fact which peers suspected, removed or added any of `members`.
+
+    Returns an empty list if no event concerns these members. If `by` is given, only those observers
+    count.
+    """
     found = [
         (event.tick, int(observer), int(member))
         for event in events
@@ -117,7 +132,7 @@ def noticed(
 
 
 def disturbances(incidents: IncidentTracker, until: int) -> list[Incident]:
-    """Return the incidents up to tick `until`, but for the starts with which every run begins."""
+    """Return the incidents up to tick `until`, except for the initial starts of the peers."""
     return [one for one in incidents.until(until) if one.kind != "started"]
 
 
@@ -125,33 +140,36 @@ def disturbances(incidents: IncidentTracker, until: int) -> list[Incident]:
 
 
 def endings(rerun: Rerun, until: float = inf) -> list[Action]:
-    """Return the actions up to tick `until` that end something, such as `HEAL` and `RESUME`."""
+    """Return the actions up to tick `until` that end a fault, such as `HEAL` and `RESUME`."""
     actions = [*rerun.scenario.timeline, *rerun.injected]
     return [*dict.fromkeys(one for one in actions if one.tick <= until and all_do([one], "ends"))]
 
 
 def blocks_turns(incident: Incident, peer: int) -> bool:
-    """Return whether it is a fault that keeps `peer` from taking its turns."""
+    """Return whether the incident is a fault that pauses or slows `peer`."""
     return isinstance(incident.action, SpeedFault) and incident.action.peer == peer
 
 
 def is_left_to_chance(incident: Incident) -> bool:
-    """Return whether it is a fault of the network that hits only the messages which it draws."""
+    """Return whether the incident is a network fault that randomly loses or delays messages."""
     obstacle = find_obstacle(incident) if isinstance(incident.fault, NetworkFault) else None
     return obstacle is not None and bool(obstacle.loss or obstacle.delay)
 
 
 class CauseTracker(IncidentTracker):
-    """Knows the incidents of a run, and which of them hit a message; receives ticks or spans."""
+    """Records the incidents of a run, and finds the faults that affected a given message.
+
+    Pass each tick of the run, or each span of ticks, to `on_tick`.
+    """
 
     def __init__(self) -> None:
         super().__init__()
-        #: By tick: the effects on the network, and the fault behind each.
+        #: For each tick, the active network effects and the fault that causes each of them.
         self._effects: dict[int, tuple[CompiledEffects, list[Incident]]] = {}
         self._hits: dict[int, dict[str, Hits]] = {}  # by tick and layer
 
     def on_tick(self, tick: ComputedTick) -> None:
-        """Process the next tick."""
+        """Record the incidents and the active network effects of the next tick or span."""
         for event in tick.events:
             self.on_event(event)
         if effects := tick.cluster.network.rules:
@@ -164,12 +182,15 @@ class CauseTracker(IncidentTracker):
             self._hits[tick.number] = dict(tick.cluster.network.hits)
 
     def own(self, incidents: Iterable[Incident]) -> list[Incident]:
-        """Return its own records of incidents that another pass over the run has found."""
+        """Return this tracker's equivalents of `incidents`, which come from another tracker.
+
+        Incidents compare by identity, so those of two passes over the same run are never equal.
+        """
         wanted = {(one.kind, one.began, one.peer, one.action) for one in incidents}
         return [one for one in self.all if (one.kind, one.began, one.peer, one.action) in wanted]
 
     def faults_blocking(self, messages: Iterable[TracedMessage], until: int) -> list[Incident]:
-        """Return the faults up to tick `until` that lost, cut or held any of these messages."""
+        """Return the faults up to tick `until` that lost, cut off or delayed any of `messages`."""
         found = {fault for message in messages for fault in self._blocking(message, until)}
         return [fault for fault in self.faults if fault in found]
 
@@ -184,7 +205,7 @@ class CauseTracker(IncidentTracker):
                 yield from (one for one in self.faults if one.action == hit.fault)
         if message.tick in self._effects:
             (rows, ends, _), faults = self._effects[message.tick]
-            # The network's own draw tells which of several lossy faults it was.
+            # Repeat the network's random draw to find out which of several faults hit.
             link, layer = (message.source - 1, message.target - 1), int(message.layer == "store")
             for rule, (row, fault) in enumerate(zip(rows, faults, strict=True)):
                 can_block = row[FATE] if message.is_lost else row[MOST] or row[CLOGS]
@@ -198,12 +219,16 @@ class CauseTracker(IncidentTracker):
             yield from (fault for fault in active if blocks_turns(fault, message.target))
 
     def fates(self, messages: Sequence[TracedMessage], until: int) -> Fates:
-        """Return what became of messages that did not arrive in time, and the faults behind it."""
+        """Count late and lost `messages` by delivery outcome, and name the faults responsible."""
         counts = Counter(message.fate_text for message in messages)
         return Fates(dict(counts), lines_of(self.faults_blocking(messages, until)))
 
 
 def last_memory_loss(incidents: IncidentTracker, peer: int, until: int) -> Incident | None:
-    """Return what last emptied the memory of `peer`: its crash or leave, else its first start."""
+    """Return the incident that last emptied the memory of `peer`, up to tick `until`.
+
+    That is its last crash or leave, or its start if it never stopped. Returns None if the peer has
+    not started.
+    """
     down = incidents.last(peer, until, "crashed", "leaving", "left")
     return down or incidents.last(peer, until, *STARTS)

@@ -1,4 +1,8 @@
-"""Why a check of the course failed: the operation or list behind it, and its cause."""
+"""Explain why one of the course's grading checks passed or failed.
+
+For a failed check, we search for the actions without which it passes. The explanation then follows
+the client operation or the member list that the check is about.
+"""
 
 from collections.abc import Callable, Container, Iterator, Sequence
 from contextlib import suppress
@@ -50,18 +54,22 @@ from ringscope.why.misfit import misfit
 from ringscope.why.operation import outcome_of, running_operation
 from ringscope.why.traced_operation import TracedRun
 
-#: Returns the defects of the peers' code that cost a run the points of the check with this id.
+#: Takes a run and a check id, and returns the defects in the peers' code that fail that check.
 Advise: TypeAlias = Callable[[RunInputs, str], Sequence[Cause]]
 
-#: With more actions than this, the search among them would play the run too often.
+#: The most actions that are searched for a cause. More would need too many reruns.
 _MAX_ACTIONS = 40
-#: Lines of the log or crashes, and defects, that an explanation lists.
+#: The most log lines or crashes, and the most defects, that an explanation lists.
 _LISTED, _DEFECTS = 4, 2
+#: The properties that state that the member lists are correct.
 _OF_LISTS = ("completeness", "accuracy")
 
 
 class _GradedRun:
-    """A run up to `rerun.until`, with its `checks` by id; is_final: as if it ended there."""
+    """A run up to tick `rerun.until`, with its graded `checks` by id.
+
+    If `is_final` is true, the run is graded as if it ended at that tick.
+    """
 
     def __init__(self, rerun: Rerun, is_final: bool) -> None:
         self.rerun, self._is_final = rerun, is_final
@@ -72,13 +80,16 @@ class _GradedRun:
         self.checks = self._graded(self.events)
 
     def events_without(self, actions: Actions) -> list[AnyEvent]:
-        """Return the events of the run without `actions`, which is played from a checkpoint on."""
+        """Run the scenario without `actions`, and return all its events.
+
+        Only the ticks after a checkpoint are computed. Earlier events come from the original run.
+        """
         until = self.rerun.until
         later = [e for span in self.rerun.spans_without(actions, until, until) for e in span.events]
         return [*takewhile(lambda e: e.tick < later[0].tick, self.events), *later]
 
     def checks_without(self, actions: Actions) -> dict[str, Check]:
-        """Return the checks of the run without `actions`."""
+        """Grade the run without `actions`, and return its checks by id."""
         return self._graded(self.events_without(actions))
 
     def _graded(self, events: Sequence[AnyEvent]) -> dict[str, Check]:
@@ -90,7 +101,11 @@ class _GradedRun:
 
 
 class _Chain(NamedTuple):
-    """What lies behind a lost check; `right`: the properties that show the protocol to be right."""
+    """The facts and steps that show how a check came to fail.
+
+    `right` names the properties that hold and so show that the protocol behaved correctly.
+    `operation` is the client operation that the check is about, if any.
+    """
 
     summary: Sequence[AnyFact] = ()
     steps: Sequence[ExplanationStep] = ()
@@ -106,12 +121,17 @@ def explain_check(
     yield_now: Callable[[], object] | None = None,
     advise: Advise | None = None,
 ) -> Explanation:
-    """Explain the verdict of a check after `until` ticks.
+    """Explain why a grading check has passed, failed or is undecided after `until` ticks.
 
-    The injected actions are suspected before the scenario's own lines.
-    is_final: grade the run as if it ended there.
-    advise: is asked what to mend if users' code loses the check without any of these.
-    Raises `QueryError` if the run has no such check.
+    Actions that the user injected are tried as causes before the scenario's own lines.
+
+    Args:
+        is_final: Grade the run as if it ended after `until` ticks.
+        yield_now: Called after each computed tick, so that a server can handle other requests.
+        advise: Returns defects in the user's code. Called if no action is found to be the cause.
+
+    Raises:
+        QueryError: If the run has no check with this id.
     """
     run = _GradedRun(inputs.rerun(until, yield_now or (lambda: None)), is_final)
     fails_without = cache(lambda some: not run.checks_without(some)[check_id].passed)
@@ -129,7 +149,8 @@ def explain_check(
     written = [one for one in inputs.scenario.timeline if one.tick < until]
     clicks = [one for one in inputs.actions if one.tick < until]
     causes = Actions()
-    # Any operation changes which peers the later ones go through, so it may be blamed by luck.
+    # Try faults first. Any extra operation changes the coordinators of the later operations, so it
+    # could be blamed by coincidence.
     faults = [one for one in clicks if not isinstance(one, ClientOperation)]
     for suspects in (faults, clicks, written + clicks):
         if not causes and len(suspects) <= _MAX_ACTIONS:
@@ -194,7 +215,7 @@ def _root_steps(run: _GradedRun, causes: Actions) -> Iterator[ExplanationStep]:
 
 
 def _chain(inputs: RunInputs, run: _GradedRun, check: Check, has_causes: bool) -> _Chain:
-    """Return the operation or the pair of peers behind a lost check, with its mechanism."""
+    """Explain a failed check by the operation or the pair of peers that it is about."""
     rerun = run.rerun
     if one := operation_behind(check, rerun.scenario, run.operations.operations.values()):
         return _operation_chain(run, one, has_causes)
@@ -203,7 +224,7 @@ def _chain(inputs: RunInputs, run: _GradedRun, check: Check, has_causes: bool) -
         if {one.name for one in judged if one.standing == "holds"}.issuperset(_OF_LISTS):
             return _Chain(right=_OF_LISTS)
     pair = run.pairs.pair_behind(check, rerun.until - 1)
-    with suppress(QueryError):  # one of the pair had stopped before the other one started
+    with suppress(QueryError):  # One peer stopped before the other started.
         return _pair_chain(rerun, pair) if pair else _Chain()
     return _Chain()
 
@@ -222,10 +243,10 @@ def _operation_chain(run: _GradedRun, one: OperationView, has_causes: bool) -> _
     is_answered = one.outcome in ("success", "failure")
     if traced.run.has_handlers and traced.copies_at_start and (outcome.wrong or not is_answered):
         steps += KeyCopies(rerun, one.key, one.started - 1).repair_steps()
-    if not has_causes:  # then the test's own crashes are what the code did not withstand
+    if not has_causes:  # The code did not survive the test's own crashes, so show them.
         steps[:0] = _last_stops(run, one.started)
     calls = traced.run.calls
-    # Of a key that should exist, a refusal is the news, even if it is the right answer.
+    # If the key should exist, a refusal needs explaining even when it is the correct answer.
     is_expected = one.outcome == "success" or (is_answered and one.key == INVALID_KEY)
     is_right = has_causes and is_expected and traced.run.is_linearizable
     is_right = is_right and not any(calls.checked_answers(key).wrong for key in calls.calls)

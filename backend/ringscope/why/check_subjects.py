@@ -1,4 +1,4 @@
-"""What a check of the course is about: one of the test's operations, or a pair of peers."""
+"""Find what a failed grading check is about: a client operation, or a pair of peers."""
 
 from collections.abc import Iterable, Iterator
 from typing import Literal, NamedTuple
@@ -11,14 +11,19 @@ from ringscope.scenario import Scenario
 from ringscope.scenario.course_driver import INVALID_KEY, TEST_TICKS
 from ringscope.scenario.scenario import INSERT_TICK
 
-#: By the part of its id after the kind, the tick of the operation that a check counts.
+#: The tick of the operation that a check grades, by the end of the check's id ("3.1" in
+#: "read.3.1").
 _TICKS = dict(zip(("1", "2", "3.1", "3.2", "4", "5"), (*TEST_TICKS, TEST_TICKS[-1]), strict=True))
 
 
 def operation_behind(
     check: Check, scenario: Scenario, operations: Iterable[OperationView]
 ) -> OperationView | None:
-    """Return the test's operation that fits a lost check worst; None if the check is about none."""
+    """Return the test's operation that is most likely to blame for a failed check.
+
+    Operations with the wrong outcome come first, then those that the fewest replicas answered.
+    Returns None if the check is not about an operation.
+    """
     kind, _, part = check.id.partition(".")
     tick = {"create": INSERT_TICK, "delete": TEST_TICKS[0]}.get(kind, _TICKS.get(part, 0))
     asked = tick + scenario.schedule_delay, kind, _is_about_invalid_key(check)
@@ -33,12 +38,12 @@ def operation_behind(
 
 
 def needs_success(check: Check) -> bool:
-    """Return whether the operation behind a check has to succeed; otherwise it has to fail."""
+    """Return True if the check expects its operation to succeed, and False if it has to fail."""
     return not _is_about_invalid_key(check) and not has_to_fail_by_crashes(check.id)
 
 
 def has_to_fail_by_crashes(check_id: str) -> bool:
-    """Return whether the test crashes replicas so that the operation of a check has no quorum."""
+    """Return whether the check expects a failure because the test crashes too many replicas."""
     return check_id.endswith(".3.1")
 
 
@@ -48,7 +53,7 @@ def _is_about_invalid_key(check: Check) -> bool:
 
 
 class Pair(NamedTuple):
-    """An observer and a member, and the tick in which the observer's list was wrong about it."""
+    """A mistake about `member` in the member list of `observer`, and the tick of that mistake."""
 
     how: Literal["removed-alive", "listed", "unlisted"]
     observer: int
@@ -57,7 +62,7 @@ class Pair(NamedTuple):
 
 
 class PairTracker:
-    """Finds the mistakes of member lists that cost points."""
+    """Records changes of member lists, to find the mistake that made a grading check fail."""
 
     def __init__(self, incidents: IncidentTracker) -> None:
         self.handlers = dict.fromkeys((MembersJoined, MembersRemoved), self.on_event)
@@ -65,12 +70,16 @@ class PairTracker:
         self._events: list[MembersJoined | MembersRemoved] = []
 
     def on_event(self, event: AnyEvent) -> None:
-        """Record a change of lists."""
+        """Record the event if it adds members to a list or removes them."""
         if isinstance(event, MembersJoined | MembersRemoved):
             self._events.append(event)
 
     def pair_behind(self, check: Check, last: int) -> Pair | None:
-        """Return the first mistake up to tick `last` of the kind that a check is about."""
+        """Return the first mistake in a member list, up to tick `last`, that can explain `check`.
+
+        The kind of mistake that the check is mainly about is preferred. Returns None if there is no
+        mistake, or if the check is not about member lists.
+        """
         order = {
             "join": ("unlisted",),
             "completeness": ("listed", "unlisted", "removed-alive"),

@@ -1,4 +1,4 @@
-"""What a person did by injecting an action, in words that follow "you"."""
+"""Describe an injected action as a *deed*: words that follow "you", as in "crashed peer 3"."""
 
 from ringscope.actions.action import Action
 from ringscope.faults.fault import Fault
@@ -8,12 +8,15 @@ from ringscope.phrasing import name_peers
 
 
 def peers_of(action: Action) -> tuple[int, ...]:
-    """Return the peers that an action is about; unlike `Action.peers`, also one that is new."""
+    """Return the peers that an action affects. Unlike `Action.peers`, this includes a new peer."""
     return (action.peer,) if isinstance(action, Join) else action.peers
 
 
 def deed_before_peers(fault: Fault) -> str:
-    """Return `crashed` for `FAIL 3`; empty if the words of a fault are not followed by peers."""
+    """Return the words that precede the peers when a fault is described: `crashed` for `FAIL 3`.
+
+    Returns an empty string if the description does not end with a list of peers.
+    """
     if isinstance(fault, Cut) and fault.links.both and fault.links.others:
         return "cut off"
     is_followed = "peer" in vars(fault) and "{peer}" not in fault.deed
@@ -21,7 +24,10 @@ def deed_before_peers(fault: Fault) -> str:
 
 
 def deed_of(action: Action, is_undone: bool = False) -> str:
-    """Return, for example, `crashed peer 3`; is_undone: it is to follow `Had you not`."""
+    """Describe an action in words that follow "you", such as `crashed peer 3`.
+
+    With `is_undone`, return the form that follows "Had you not".
+    """
     if not isinstance(action, Fault):
         return f"sent {action.text}"
     if deed := deed_before_peers(action):

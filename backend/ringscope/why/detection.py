@@ -1,4 +1,4 @@
-"""Why a peer suspected or removed another one: which heartbeats did not reach it, and why."""
+"""Explain why a peer suspected or removed another: which heartbeats it missed, and why."""
 
 from collections.abc import Sequence
 from functools import partial
@@ -28,9 +28,10 @@ from ringscope.why.nodes.node_detection import NodeDetection
 
 
 class WhyDetection(msgspec.Struct, frozen=True, tag=True):
-    """Query: why did `observer` suspect or remove `member`?
+    """Query: why did peer `observer` suspect or remove peer `member`?
 
-    before: the last time before this tick; None: the last time in the run.
+    The answer is about the last time that this happened before tick `before`. If `before` is None,
+    it is about the last time in the run.
     """
 
     verb: DetectionVerb
@@ -39,7 +40,10 @@ class WhyDetection(msgspec.Struct, frozen=True, tag=True):
     before: int | None = None
 
     def answer(self, rerun: Rerun, causes: Sequence[Incident] = ()) -> Explanation:
-        """Explain it, by these `causes` if any; raises `QueryError` if it never happened."""
+        """Explain the suspicion or removal. Raises `QueryError` if it never happened.
+
+        If `causes` is not empty, these incidents are used as the root causes instead of a search.
+        """
         if self.observer == self.member:
             raise QueryError(f"no peer ever {self.verb}s itself")
         scenario = rerun.scenario
@@ -53,12 +57,15 @@ class WhyDetection(msgspec.Struct, frozen=True, tag=True):
 
 
 class _HeartbeatDetection(FoundDetection):
-    """A suspicion or removal by a membership protocol.
+    """Explains a suspicion or removal by one of the built-in membership protocols.
 
-    `_last_news`: tick in which the observer got the last newer heartbeat of the member.
-    `_newest`: that heartbeat; `_reached`: tick in which the member had reached it.
-    `_late`: messages between peers that did not arrive before the detection; `_newer`: those of
-    them that carried a newer heartbeat; `_missing`: those of them that were sent to the observer.
+    Attributes:
+        _newest: The member's newest heartbeat that the observer knew before the detection.
+        _last_news: The tick in which the observer received that heartbeat.
+        _reached: The tick in which the member's counter reached that value.
+        _late: The messages sent since then that did not arrive in time for the detection.
+        _newer: The late messages that carried a newer heartbeat.
+        _missing: The messages in `_newer` that were addressed to the observer.
     """
 
     def __init__(
@@ -91,7 +98,7 @@ class _HeartbeatDetection(FoundDetection):
         self._missing = [one for one in self._newer if one.target == self._observer]
 
     def explain(self) -> ToldDetection:
-        """Return answer and steps."""
+        """Return the answer, the steps and the root causes of the suspicion or removal."""
         return self._explain_leave() or self._explain_silence()
 
     def _on_tick(self, tick: ComputedTick) -> None:
@@ -110,7 +117,7 @@ class _HeartbeatDetection(FoundDetection):
     # --- the member left -------------------------------------------------------------------------
 
     def _explain_leave(self) -> ToldDetection | None:
-        """Return answer and steps if the goodbye of the member led to its removal, else None."""
+        """Explain a removal that the member's goodbye message caused. Return None otherwise."""
         goodbyes = [
             message
             for message in self._messages
@@ -131,13 +138,14 @@ class _HeartbeatDetection(FoundDetection):
     # --- no newer heartbeat came -----------------------------------------------------------------
 
     def _explain_silence(self) -> ToldDetection:
-        """Return answer and steps: the last heartbeat that arrived, and why no newer one did."""
+        """Explain which heartbeat was the last to arrive, and why no newer heartbeat followed."""
         found = self._causes()
         causes = proven = found.roots
         roots = list(incident_steps(causes))
         down = self._incidents.absence(self._member, self._tick)
         if not causes and down:
-            # The absence is a cause but no root: without its line the member is silent as well.
+            # The member's absence is a cause but not a root cause: without that scenario line, the
+            # observer would still get no heartbeat.
             causes, roots = [down], [*incident_steps([down], "cause")]
         steps = [*roots, self._last_heartbeat()]
         if self._missing or not roots or not down:
@@ -148,11 +156,11 @@ class _HeartbeatDetection(FoundDetection):
         return ToldDetection(answer, [*in_order(steps, self._suspicion()), effect], found)
 
     def _causes(self) -> Causes:
-        """Return why the member was down, or why its heartbeats did not arrive.
+        """Find the root causes of the member's silence.
 
-        Counted are faults that kept heartbeats from the observer, or from peers that could have
-        passed them on, and faults that kept the observer's own gossip from others: they remove it,
-        and gossip to it no more.
+        The main candidates are the member's crash or leave, pauses of either peer, and faults that
+        blocked newer heartbeats. Faults that blocked the observer's own gossip count too, because
+        other peers then remove the observer and stop gossiping to it.
         """
         incidents, tick = self._incidents, self._tick
         down = incidents.last(self._member, tick, "crashed", "left")
@@ -175,7 +183,7 @@ class _HeartbeatDetection(FoundDetection):
         return new_step(fact, "cause", route)
 
     def _no_heartbeat(self, part: Part) -> ExplanationStep:
-        """Return why no newer heartbeat reached the observer."""
+        """Return the step that says why no newer heartbeat reached the observer."""
         observer, member = self._observer, self._member
         tick, about = min(self._last_news + 1, self._tick), ((observer,), observer, member)
         fates = partial(self._incidents.fates, until=self._tick)
@@ -191,7 +199,7 @@ class _HeartbeatDetection(FoundDetection):
         return new_step(self._no_gossip(tick), part)
 
     def _no_gossip(self, first: int) -> NoHeartbeat:
-        """Return why peers that knew a newer heartbeat did not gossip to the observer."""
+        """Return the fact that says why peers with a newer heartbeat did not send it on in time."""
         observer, heartbeats = self._observer, self._heartbeats
         chances = [
             (peer, tick)
@@ -211,7 +219,7 @@ class _HeartbeatDetection(FoundDetection):
         return self._heartbeats.known(peer, self._tick - 1) > self._newest
 
     def _suspicion(self) -> list[ExplanationStep]:
-        """Return the suspicion that came before a removal."""
+        """Return a step for the suspicion that preceded this removal, or [] if there was none."""
         earlier = [tick for tick in self._suspicions if self._last_news < tick < self._tick]
         if self._verb == "suspect" or not earlier:
             return []

@@ -1,4 +1,4 @@
-"""Explanations: an answer, and the steps that led to an effect, from its root causes on."""
+"""The `Explanation` that every *why* query returns, and functions that build it from facts."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Literal, TypeAlias, TypeVar
@@ -23,14 +23,14 @@ _Fact = TypeVar("_Fact", bound=Fact)
 #: A step refers to at most this many messages; its text contains the total.
 MESSAGES_LISTED = 50
 _SIGNS = {"root": "*", "cause": " ", "missing": "x", "effect": ">"}
-#: A printed explanation has at most so many words, besides the line that tells of the rest.
+#: The most words in a printed explanation, not counting the line that says how much is omitted.
 SCREEN_WORDS = 150
-#: What is printed first if not all fits: steps by their sign, and notes.
+#: Priorities for printing when not everything fits: of steps by their sign, and of notes.
 _WEIGHTS, _NOTE_WEIGHT = {"*": 6, ">": 5, "?": 3, "x": 2, " ": 1}, 4
 
 
 class MessageRef(msgspec.Struct, frozen=True):
-    """A message that a step is about: its id as in `MessageWindow`, and its two ends."""
+    """A reference to a message: its id (see `MessageWindow`), its sender and its receiver."""
 
     id: str
     source: int
@@ -38,15 +38,16 @@ class MessageRef(msgspec.Struct, frozen=True):
 
 
 class ExplanationStep(msgspec.Struct, frozen=True):
-    """One step of an explanation.
+    """One step of an explanation: something that happened, or failed to happen, in a tick.
 
-    peers: those it is about; empty if it is about none in particular.
-    part: `root` is a root cause and `effect` what is explained; between them lie `cause`, and
-    `missing` for what should have happened and did not.
-    messages: those it is about, the first 50 if there are more.
-    fact: what `text` says, as its kind and its subjects.
-    suspect: if a user's code did something unusual here, its handler and line; else empty.  That is
-    a place to look at first, and need not be the faulty line.
+    Attributes:
+        peers: The peers that the step is about. May be empty.
+        part: The role of the step. `root` is a root cause, and `effect` is the thing explained. In
+            between, `cause` happened, and `missing` should have happened but did not.
+        messages: The messages that the step is about, at most the first 50.
+        fact: The content of `text` as structured data.
+        suspect: The handler and line where a user's code did something unusual, or else empty. It
+            is a good location to check first, but need not be the faulty line.
     """
 
     tick: int
@@ -59,35 +60,41 @@ class ExplanationStep(msgspec.Struct, frozen=True):
 
     @property
     def sign(self) -> str:
-        """The mark before it in a text."""
+        """The character that marks the step's role when printed, such as `*` for a root cause."""
         return "?" if self.suspect else _SIGNS[self.part]
 
     @property
     def is_within_step(self) -> bool:
-        """Whether it is a crash in the middle of a handler."""
+        """Whether this step describes a peer that crashed in the middle of a handler."""
         return isinstance(self.fact, PeersChanged) and self.fact.within is not None
 
     @property
     def place(self) -> str:
-        """Where a suspect is, to follow its text."""
+        """The suspicious code location in parentheses, to append to the text. Empty if none."""
         return f" ({self.suspect})" if self.suspect else ""
 
     @property
     def line(self) -> str:
-        """It as a line of a text."""
+        """The step as one printed line, with its sign, tick and text."""
         return f"{self.sign} tick {self.tick:>4}  {self.text}{self.place}"
 
 
 class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
-    """Answer to a *why* question, in a sentence or two and as steps in order of time.
+    """The answer to a *why* question: a sentence or two, and the steps in order of time.
 
-    headline: the answer in about 20 words, cause first.  `answer` is exact, and has the proof.
-    faults: for a message, lines that lose, delay and duplicate it in the tick of the first step.
-    notes: sentences to follow the steps, such as a cure, or what to mend.
-    facts: what `answer` and then `notes` say, as kinds and subjects.
-    tick: the deciding one.  key, transaction: the key and the operation that it is about, if any.
-    without: the lines of its root causes.
-    other_run: from a server, the whole run without these lines as a `.conf`, if one can say it.
+    Attributes:
+        headline: A summary in about 20 words, with the cause first.
+        answer: The exact answer, including what would have happened without the root causes.
+        faults: For a question about a message, the faults that would lose, delay or duplicate just
+            that message if they were injected in the tick of the first step.
+        notes: Sentences to show after the steps, such as a suggested fix.
+        facts: The content of `answer` and then of `notes`, as structured data.
+        tick: The tick that decided the matter.
+        key: The key that the question is about, or empty.
+        transaction: The number of the operation that the question is about, or 0.
+        without: The scenario lines that are the root causes.
+        other_run: The text of a `.conf` file for the same run without these lines. Only the server
+            sets it, and only if a `.conf` file can express that run.
     """
 
     question: str
@@ -104,12 +111,12 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
     headline: str = ""
 
     def legend(self) -> list[str]:
-        """Return what the sign of a suspect means, if there is one."""
+        """Return a line that explains the `?` sign, or an empty list if no step has that sign."""
         legend = "A step with ? is unusual: look there first. The fault may be elsewhere."
         return [legend] if any(step.suspect for step in self.steps) else []
 
     def in_full(self) -> str:
-        """Return all of it as lines; a step ends with the ids of its first messages."""
+        """Return the whole explanation as text. Each step ends with up to four message ids."""
         lines = [self.question, *dict.fromkeys(filter(None, (self.headline, self.answer)))]
         for step in self.steps:
             ids = [message.id for message in step.messages]
@@ -119,13 +126,14 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
         return "\n".join([*lines, *self.legend(), *self.notes])
 
     def __repr__(self) -> str:
-        """Return the headline, and the weightiest steps and notes that fit one screen with it."""
+        """Return the headline with the most important steps and notes that fit on one screen."""
         head = [self.question, self.headline or self.answer]
         lines = [*(step.line for step in self.steps), *self.notes]
         weights = [_weigh(step) for step in self.steps]
         weights += [_NOTE_WEIGHT] * len(self.notes)
         room, kept = SCREEN_WORDS - words_in(" ".join([*head, *self.legend()])), set()
-        # Of equal weights the later says more: a step nearer to the effect, or a cure.
+        # If the weights are equal, prefer the later line: it is nearer to the effect, or it
+        # suggests a fix.
         for at in sorted(range(len(lines)), key=lambda at: (weights[at], at), reverse=True):
             if (words := words_in(lines[at])) <= room:
                 room -= words
@@ -137,13 +145,16 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
         return "\n".join([*head, *shown, *self.legend() * has_suspect, *more])
 
     def with_figures(self, draw: Callable[["Explanation"], str]) -> "Explanation":
-        """Return a copy that a notebook shows with the HTML of `draw`, which is no field of it."""
+        """Return a copy whose notebook display includes the HTML figures that `draw` returns.
+
+        `draw` is not stored as a field, so it is not serialised or compared.
+        """
         drawn = replace(self)
         vars(drawn)["draw"] = draw
         return drawn
 
     def _repr_html_(self) -> str:
-        """Return it as on the page: the headline, the pictures, and the steps, folded."""
+        """Return HTML for a notebook: the headline, the figures and a collapsed list of steps."""
         from html import escape
 
         headline, draw = self.headline or self.answer, vars(self).get("draw")
@@ -161,7 +172,7 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
 
 
 def _weigh(step: ExplanationStep) -> int:
-    # A repair that renews an old value explains as much as a message that went missing.
+    # A repair that brings back an old value is as important as a missing message.
     return _WEIGHTS[_SIGNS["missing"] if isinstance(step.fact, CopyRepaired) else step.sign]
 
 
@@ -174,23 +185,24 @@ def _step_html(step: ExplanationStep) -> str:
 
 
 def words_in(text: str) -> int:
-    """Return the number of words in a text; bare numbers and signs are none."""
+    """Count the words in `text`. Tokens without a letter, such as numbers, do not count."""
     return sum(any(map(str.isalpha, one)) for one in text.split())
 
 
 def new_step(
     fact: AnyFact, part: Part = "cause", messages: Iterable[TracedMessage] = (), suspect: str = ""
 ) -> ExplanationStep:
-    """Return the step that states a fact, with references to the first of these `messages`."""
+    """Create the step that states `fact`, with references to at most 50 of `messages`."""
     listed = [*messages][:MESSAGES_LISTED]
     refs = tuple(MessageRef(one.id, one.source, one.target) for one in listed)
     return ExplanationStep(fact.tick, fact.peers, part, fact.text, refs, fact, suspect)
 
 
 def in_order(*steps: Iterable[ExplanationStep]) -> list[ExplanationStep]:
-    """Return all steps in order of time, each once; within a tick they keep their order.
+    """Merge lists of steps into one list, sorted by tick and without duplicates.
 
-    But a crash within a step follows what its peer has done in that tick.
+    Steps of the same tick keep their order, except that a crash in the middle of a handler moves
+    after the other steps of that peer.
     """
     kept: list[ExplanationStep] = []
     for step in sorted((step for some in steps for step in some), key=lambda step: step.tick):
@@ -205,7 +217,7 @@ def in_order(*steps: Iterable[ExplanationStep]) -> list[ExplanationStep]:
 
 
 def _includes(step: ExplanationStep, other: ExplanationStep) -> bool:
-    """Return whether `step` says what `other` does, of the same peers or of more."""
+    """Return whether `step` states the same fact as `other`, about the same or more peers."""
     if step.fact is None or other.fact is None or not {*other.peers} <= {*step.peers}:
         return False
     # Without the base class, mypy would take ten seconds to check all the kinds in `AnyFact`.
@@ -214,12 +226,15 @@ def _includes(step: ExplanationStep, other: ExplanationStep) -> bool:
 
 
 def without_roots(steps: Iterable[ExplanationStep]) -> list[ExplanationStep]:
-    """Return the steps of a narrow question for a wider one, which has other roots and effects."""
+    """Turn `root` and `effect` steps into plain `cause` steps.
+
+    Use this to embed the steps in a wider explanation, which has its own roots and effect.
+    """
     return [one if one.part == "missing" else replace(one, part="cause") for one in steps]
 
 
 def _as_deeds(fact: _Fact, injected: Mapping[str, Action]) -> _Fact:
-    """Return a fact that speaks of the `injected` lines as what its reader did."""
+    """Return `fact` reworded to address the user ("you crashed peer 3") for injected actions."""
     if isinstance(fact, PeersChanged) and fact.line in injected:
         return replace(fact, is_injected=True)
     if not hasattr(fact, "deeds"):
@@ -244,9 +259,12 @@ def new_explanation(
     faults: Sequence[str] = (),
     takes_all: bool = False,
 ) -> Explanation:
-    """Return the explanation made of these facts; tick: by default that of the last step.
+    """Build an `Explanation`, including its headline, from facts and steps.
 
-    takes_all: as in `Headline`.
+    Args:
+        tick: The deciding tick. Defaults to the tick of the last step.
+        without: The root causes, as actions or scenario lines.
+        takes_all: Whether leaving out any single root cause already prevents the effect.
     """
     if injected := {str(one): one for one in rerun.injected}:
         answer, notes = ([_as_deeds(one, injected) for one in some] for some in (answer, notes))

@@ -1,4 +1,4 @@
-"""A suspicion or removal, whatever the protocol: when it was, and whether it was right."""
+"""The part of explaining a suspicion or removal that is the same for every protocol."""
 
 from collections.abc import Iterable, Sequence
 from functools import partial
@@ -16,7 +16,7 @@ from ringscope.why.minimal_causes import Actions, Causes, actions_of, all_causes
 
 
 class ToldDetection(NamedTuple):
-    """The parts of the explanation of a detection; `causes`: those that are proven."""
+    """The answer, the steps and the causes that explain a suspicion or removal."""
 
     answer: Sequence[AnyFact]
     steps: Sequence[ExplanationStep]
@@ -24,9 +24,10 @@ class ToldDetection(NamedTuple):
 
 
 class FoundDetection:
-    """The detection that a `WhyDetection` asks for; raises `QueryError` if it never happened.
+    """Base class that finds the suspicion or removal ("detection") that a query is about.
 
-    causes: those that a wider question has found; without any they are sought.
+    Raises `QueryError` if the detection never happened. If `causes` is not empty, these incidents
+    are used as the root causes instead of a search.
     """
 
     def __init__(
@@ -49,7 +50,7 @@ class FoundDetection:
         self._incidents.on_tick(tick)
 
     def _find(self, before: int | None, size: int) -> int:
-        """Process all ticks before `before`, and return the last in which it happened."""
+        """Process all ticks before `before`, and return the last tick with the detection."""
         until = self._rerun.until if before is None else min(before, self._rerun.until)
         found = None
         for tick in self._rerun.ticks(until):
@@ -79,9 +80,10 @@ class FoundDetection:
     def _verdict(
         self, causes: Sequence[Incident], since: int, named: Sequence[Incident] = ()
     ) -> DetectionJudged:
-        """Return whether the observer was right, with the causes `named`.
+        """Return the fact that says whether the member was really down when it was detected.
 
-        A return of the member after tick `since` is mentioned.
+        The fact lists the scenario lines of the `named` incidents as causes. It also mentions a
+        restart of the member after tick `since`.
         """
         judged = partial(
             DetectionJudged, self._tick, (self._observer,), self._verb, self._member,
@@ -94,22 +96,26 @@ class FoundDetection:
         return judged(None, back=start.began if start and is_back else None)
 
     def _needed(self, near: Iterable[Incident]) -> Causes:
-        """Return the causes without which it does not happen; near: those that its trace shows."""
+        """Return the root causes: the incidents without which the detection does not happen.
+
+        `near` holds the incidents that visibly affected the two peers. They are tried first.
+        """
         every = self._incidents.until(self._tick)
         if self._given:
             return Causes([one for one in every if one.action and one.action in self._given], [])
         near = [*dict.fromkeys(near)]
         if self._incidents.absence(self._member, self._tick):
-            # A member that is down is detected sooner or later; other lines only shift the tick.
+            # A member that is down is detected sooner or later. Other lines only shift the tick.
             return Causes(minimal_causes(self._happens_without, near, every), [])
-        # Any line changes whom the peers draw for their gossip, so only the trace rules out luck.
+        # Leaving out any line changes the random gossip targets, which may prevent the detection by
+        # coincidence. So a further cause counts only if it is in `near`.
         shown, ends = {*actions_of(near)}, endings(self._rerun, self._tick)
         return all_causes(
             self._happens_without, near, (), every, lambda some, _: not some <= shown, ends
         )
 
     def _happens_without(self, actions: Actions) -> bool:
-        """Return whether the observer has the same view of the member without these actions."""
+        """Rerun without `actions`, and return whether the member is still suspected or unlisted."""
         spans = self._rerun.spans_without(actions, self._tick, self._tick + 1)
         cluster = next(span.cluster for span in spans if span.number == self._tick)
         if max(self._observer, self._member) > cluster.size:

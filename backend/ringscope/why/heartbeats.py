@@ -1,4 +1,4 @@
-"""How the heartbeats of one member spread from peer to peer."""
+"""Record how the heartbeats of one member spread from peer to peer."""
 
 from collections import defaultdict
 from collections.abc import Iterable
@@ -13,9 +13,9 @@ _NO_PEERS: Row = np.empty(0, np.int64)
 
 
 class HeartbeatHistory:
-    """The newest heartbeat of `member` that each peer knew after each tick, and what it sent.
+    """Records, for each tick, which heartbeat of `member` each peer knew and which it sent.
 
-    Receives every tick from the first one on.
+    Pass every tick of the run to `on_tick`, starting with tick 0.
     """
 
     def __init__(self, member: int, protocol: MembershipProtocol) -> None:
@@ -25,36 +25,36 @@ class HeartbeatHistory:
         self._reported: list[Row] = []
 
     def on_tick(self, tick: ComputedTick) -> None:
-        """Record the heartbeats after `tick`, and those sent in it."""
+        """Record the heartbeats that peers know after `tick`, and the heartbeats sent in it."""
         group, column = tick.cluster.group, self.member - 1
-        exists = self.member <= group.size  # otherwise it joins later
+        exists = self.member <= group.size  # The member may join only later.
         self._known.append(group.heartbeat[:, column].copy() if exists else _NO_PEERS)
         self._reported.append(group.reports(tick.number)[:, column].copy() if exists else _NO_PEERS)
 
     def peers(self, tick: int) -> int:
-        """Return how many peers there were in `tick`."""
+        """Return the number of peers in `tick`, or 0 if the member did not exist yet."""
         return len(self._known[tick])
 
     def known(self, peer: int, tick: int) -> int:
-        """Return the newest heartbeat that `peer` knew after `tick`; negative: none."""
+        """Return the member's newest heartbeat that `peer` knew after `tick`, negative if none."""
         return _cell(self._known, peer, tick)
 
     def known_since(self, peer: int, tick: int) -> int:
-        """Return the tick in which `peer` got the heartbeat that it knew after `tick`."""
+        """Return the tick in which `peer` received the heartbeat that it held after `tick`."""
         value = self.known(peer, tick)
         while tick > 0 and self.known(peer, tick - 1) == value:
             tick -= 1
         return tick
 
     def reported(self, peer: int, tick: int) -> int:
-        """Return the heartbeat in the list that `peer` sent in `tick`.
+        """Return the member's heartbeat in the list that `peer` gossiped in `tick`.
 
-        Negative: it suspected the member, or did not list it.
+        The result is negative if `peer` suspected the member or did not list it.
         """
         return _cell(self._reported, peer, tick)
 
     def carried(self, message: TracedMessage) -> int:
-        """Return the heartbeat in a message of the membership layer; negative: none."""
+        """Return the member's heartbeat in a membership message, negative if it has none."""
         if message.source != self.member and message.kind not in self._lists:
             return UNLISTED
         return self.reported(message.source, message.tick)
@@ -67,9 +67,10 @@ class HeartbeatHistory:
         return len(self._known)
 
     def route(self, messages: Iterable[TracedMessage], peer: int, tick: int) -> list[TracedMessage]:
-        """Return the messages that carried the heartbeat which `peer` knew after `tick` to it.
+        """Return the chain of messages by which a heartbeat travelled from the member to `peer`.
 
-        messages: all since the member reached that heartbeat.
+        The heartbeat is the newest that `peer` knew after `tick`. `messages` must contain all
+        messages sent since the member reached that heartbeat.
         """
         value = self.known(peer, tick)
         carriers: dict[int, list[TracedMessage]] = defaultdict(list)

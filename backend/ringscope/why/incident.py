@@ -1,4 +1,4 @@
-"""Why a peer crashed, started or left, or a fault began or ended; and what came of it."""
+"""Explain why a peer crashed, started or left, or a fault began or ended, and what followed."""
 
 from collections.abc import Iterator, Sequence
 
@@ -18,18 +18,21 @@ from ringscope.why.facts.incidents import FaultOver, IncidentOrigin
 from ringscope.why.facts.otherwise import OperationsUnchanged
 from ringscope.why.minimal_causes import Actions, actions_of
 
-#: Operations with another outcome that get a step.
+#: The most operations with a changed outcome that get a step.
 _LISTED = 4
 _FOLLOWED = frozenset({MembersSuspected, MembersRemoved, MembersJoined, CopyStored})
 
 
 class WhyIncident(msgspec.Struct, frozen=True, tag=True):
-    """Query: why did peers or the network change in this tick, and what came of it?"""
+    """Query: why did peers or the network change in this tick, and what were the consequences?"""
 
     tick: int
 
     def answer(self, rerun: Rerun) -> Explanation:
-        """Name the actions behind the changes; raises `QueryError` if there were none."""
+        """Explain which actions caused the changes in this tick, and what followed from them.
+
+        Raises `QueryError` if no peer changed and no fault began or ended in this tick.
+        """
         incidents, calls, later = IncidentTracker(), CallTracker(rerun.scenario), []
         last = self.tick
         dispatcher = EventDispatcher([incidents])
@@ -72,7 +75,10 @@ def _origin(rerun: Rerun, tick: int, incidents: Sequence[Incident]) -> IncidentO
 def _reactions(
     begun: Sequence[Incident], later: Sequence[AnyEvent], incidents: IncidentTracker
 ) -> Iterator[AnyFact]:
-    """Yield how lists and copies changed after peers came or went, until the next incident."""
+    """Yield facts on how member lists and copies changed after peers started or stopped.
+
+    Restored copies are counted only until the next incident.
+    """
     peers = [one.peer for one in begun if one.peer and not one.fault]
     if not peers:
         return
@@ -89,7 +95,10 @@ def _reactions(
 def _other_outcomes(
     rerun: Rerun, calls: CallTracker, without: Actions, tick: int
 ) -> list[ClientGot]:
-    """Return the operations that have ended, and differently without these actions of `tick`."""
+    """Return a fact for each finished operation that ends differently without some actions.
+
+    `without` holds these actions, and `tick` is the tick in which they were applied.
+    """
     others = CallTracker(rerun.scenario)
     until = (
         max(one.request.tick for one in calls.ids.values()) + rerun.scenario.operation_timeout + 1

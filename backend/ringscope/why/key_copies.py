@@ -1,4 +1,4 @@
-"""Why a key is where it is: who stored and lost its newest copy, and why nobody repaired that."""
+"""Explain where a key is: which peers stored or lost its newest copy, and what repair did."""
 
 from collections.abc import Iterator
 from functools import cached_property
@@ -27,21 +27,21 @@ from ringscope.why.nodes.handler_calls import HandlerTracker
 from ringscope.why.nodes.handler_steps import call_steps
 from ringscope.why.nodes.story import story_ticks
 
-#: Steps about changes of its copies, about missing messages, and about calls for its messages.
+#: The most steps about changes of copies, about missing messages, and about handler calls.
 _CHANGES, _MISSING, _CALLS = 5, 2, 2
 
 
 class WhyKey(msgspec.Struct, frozen=True, tag=True):
-    """Query: why do these peers have the newest copy of `key` at the end, and others not?
+    """Query: why do some peers have the newest copy of `key`, while others do not?
 
-    before: after the last tick before this one instead.
+    The answer describes the end of the run, or the state after tick `before` - 1 if that is given.
     """
 
     key: str
     before: int | None = None
 
     def answer(self, rerun: Rerun) -> Explanation:
-        """Explain it; raises `QueryError` if no peer ever stored the key."""
+        """Explain which peers have the key. Raises `QueryError` if no peer ever stored it."""
         until = rerun.until if self.before is None else min(self.before, rerun.until)
         copies = KeyCopies(rerun, self.key, until - 1)
         now = copies.now
@@ -52,9 +52,10 @@ class WhyKey(msgspec.Struct, frozen=True, tag=True):
 
 
 class KeyCopies:
-    """The copies of `key` up to tick `last`.
+    """The history of the copies of `key` up to and including tick `last`.
 
-    now: who has the newest one that any peer ever stored, and who should.
+    `now` is a fact that says which peers have the newest copy ever stored, and which peers should
+    have it but do not. Raises `QueryError` if no peer stored the key.
     """
 
     def __init__(self, rerun: Rerun, key: str, last: int) -> None:
@@ -78,7 +79,8 @@ class KeyCopies:
         self._newest = newest = max(stored, key=lambda one: one.version)
         versions = {newest.version}
         if rerun.scenario.capabilities.recovery.is_strict:
-            # As in the property replicas, equal copies are the same whatever their versions.
+            # Like the property `replicas`, treat copies with equal values as the same copy,
+            # whatever their versions.
             latest = {one.peer: one for one in stored}.values()
             versions |= {one.version for one in latest if one.value == newest.value}
         self._holders = {one.peer: one.tick for one in stored if one.version in versions}
@@ -90,7 +92,7 @@ class KeyCopies:
         self.now = CopiesNow(last, have, key, newest.value, lacking)
 
     def between(self) -> list[ExplanationStep]:
-        """Return who stored and lost the newest copy, and what was done about the loss."""
+        """Return steps on which peers stored and lost the newest copy, and on its repair."""
         facts = [
             CopiesChanged(one.tick, (one.peer,), one.key, one.value)
             if isinstance(one, CopyStored)
@@ -111,7 +113,12 @@ class KeyCopies:
         ]
 
     def repair_steps(self) -> Iterator[ExplanationStep]:
-        """Yield who noticed the last loss of a holder, and what peers without a copy were sent."""
+        """Yield steps that show why peers that should have the newest copy still lack it.
+
+        They say which peers removed the holder that stopped last, and which messages about the key
+        were sent to the peers without a copy. Yields nothing if no peer has the copy, or none lacks
+        it.
+        """
         if not (self.now.lacking and self.now.peers):
             return
         since = self._stops[-1].began if self._stops else self._newest.tick
@@ -122,7 +129,8 @@ class KeyCopies:
         named, received = self._messages(range(first, self._last + 1))
         since = max(since, first) if self._stops else first
         sent = [one for one in named if one.tick >= since and one.target in self.now.lacking]
-        # Where no message names the key, as with a format of a student's own, silence says nothing.
+        # If no message names the key at all, a student may use a format that we cannot read. Then
+        # we cannot claim that nothing was sent.
         if named and not sent:
             yield new_step(NoCopySent(self._last, self.now.lacking, self._key, since), "missing")
         missed = (one for one in sent if one.id not in received)
@@ -144,7 +152,7 @@ class KeyCopies:
         return min(writer.tick, self._newest.tick) if writer else self._newest.tick
 
     def _messages(self, ticks: range) -> tuple[list[TracedMessage], set[str]]:
-        """Return the messages of these ticks that name the key, and the ids of those received."""
+        """Return the messages sent in `ticks` that name the key, and the ids of those received."""
 
         def select(event: MessagesSent) -> list[int]:
             return [number for number, keys in enumerate(event.keys) if self._key in keys]

@@ -1,4 +1,4 @@
-"""Why a peer lists another one or does not: the last that did happen, and what undid the rest."""
+"""Explain why one peer has another in its member list, or why it does not."""
 
 from collections.abc import Iterator
 from functools import cached_property
@@ -28,16 +28,16 @@ from ringscope.why.nodes.handler_steps import call_steps, trigger_of, unhandled
 from ringscope.why.nodes.node_detection import last_news
 from ringscope.why.nodes.story import place_of, story_ticks
 
-#: Changes of the list, and calls that followed from the member's last message, that are told.
+#: The most list changes that get a step, and the most handler calls in a join attempt's chain.
 _CHANGES, _TRAIL = 4, 4
-#: Ticks after its start in which a peer's attempt to join is followed.
+#: A peer's attempt to join is traced for this many ticks after its start.
 _JOINING_TICKS = 20
 
 
 class WhyListed(msgspec.Struct, frozen=True, tag=True):
-    """Query: why does `observer` list `member` at the end, or why not?
+    """Query: why does peer `observer` have peer `member` in its member list, or why not?
 
-    before: after the last tick before this one instead.
+    The answer describes the end of the run, or the state after tick `before` - 1 if that is given.
     """
 
     observer: int
@@ -45,7 +45,11 @@ class WhyListed(msgspec.Struct, frozen=True, tag=True):
     before: int | None = None
 
     def answer(self, rerun: Rerun) -> Explanation:
-        """Explain it; raises `QueryError` if there are no such peers, or no lists."""
+        """Explain why the member is listed or not.
+
+        Raises `QueryError` if the peers have no member lists, both peers are the same, the observer
+        is not running, or the member never started.
+        """
         until = rerun.until if self.before is None else min(self.before, rerun.until)
         listing = Listing(rerun, self.observer, self.member, until - 1)
         state, roots = listing.state, listing.roots()
@@ -60,7 +64,7 @@ class WhyListed(msgspec.Struct, frozen=True, tag=True):
 
 
 def list_changes(tick: ComputedTick, observer: int, member: int) -> Iterator[bool]:
-    """Yield True each time that `observer` added `member` in `tick`, and False for a removal."""
+    """Yield True each time `observer` added `member` in `tick`, and False for each removal."""
     for event in tick.events:
         if isinstance(event, MembersJoined | MembersRemoved):
             pairs = zip(event.observers, event.members, strict=True)
@@ -68,9 +72,9 @@ def list_changes(tick: ComputedTick, observer: int, member: int) -> Iterator[boo
 
 
 class Listing:
-    """The entry of `member` in the list of `observer` after tick `last`, and its history.
+    """The history of `member` in the member list of `observer`, up to and including tick `last`.
 
-    state: whether it is there, and since when.
+    `state` is a fact that says whether the member is listed at the end, and since when.
     """
 
     def __init__(self, rerun: Rerun, observer: int, member: int, last: int) -> None:
@@ -105,7 +109,10 @@ class Listing:
         return down is not None and down.ended is None
 
     def roots(self) -> list[Incident]:
-        """Return the incidents without which a wrong entry would be right."""
+        """Return the root causes of a wrong entry, or an empty list if the entry is correct.
+
+        The entry is wrong if the member is listed while it is down, or not listed while it is up.
+        """
         state = self.state
         every = [one for one in self._incidents.all if state.is_up or one.peer != self._member]
         if state.is_listed == state.is_up:
@@ -122,7 +129,11 @@ class Listing:
         return True
 
     def between(self) -> list[ExplanationStep]:
-        """Return the member's last start or stop, the changes of its entry, and what was missed."""
+        """Return the steps between the root causes and the final state of the entry.
+
+        They show the member's last start or stop, the last changes of its entry, and how an attempt
+        to join went.
+        """
         life = self._incidents.last(self._member, self._last, *STARTS, *ABSENCES)
         steps = [*incident_steps([life] if life else [], "cause")]
         first = max(0, len(self._changes) - _CHANGES)
@@ -133,7 +144,11 @@ class Listing:
         return in_order(steps, call_steps(self._trail), self._missing.steps())
 
     def trail_end(self) -> list[AnyFact]:
-        """Return what came last of the messages of a member that is not listed, if anything."""
+        """Return a fact about the last handler call of a failed attempt to join.
+
+        The list is empty if there was no such attempt in a user's code, or if no peer handled its
+        messages.
+        """
         if len(self._trail) < 2:
             return []
         call = self._trail[-1]
@@ -141,7 +156,7 @@ class Listing:
 
     @cached_property
     def _handlers(self) -> HandlerTracker | None:
-        """The calls of users' code, if that keeps the lists."""
+        """The recorded handler calls, or None if a built-in protocol keeps the member lists."""
         if self._rerun.scenario.membership != "NODE":
             return None
         ticks = {*story_ticks(self._rerun, self._last), *self._joining}
@@ -152,7 +167,10 @@ class Listing:
 
     @property
     def _joining(self) -> range:
-        """The ticks after the last start of either peer, if the member was not added since."""
+        """The ticks in which to trace a failed join. They begin when the later peer started.
+
+        The range is empty unless the member is up but has not been added since then.
+        """
         starts = (
             self._incidents.last(p, self._last, *STARTS) for p in (self._observer, self._member)
         )
@@ -176,7 +194,7 @@ class Listing:
 
     @cached_property
     def _trail(self) -> list[HandlerCall]:
-        """The first call in which the newer peer sent something, and what followed from that."""
+        """The chain of handler calls of a join attempt, starting at the newcomer's first send."""
         ticks = self._joining
         calls = self._handlers.calls(ticks.start, ticks.stop - 1) if self._handlers else []
         trail = [one for one in calls if one.peer == self._newcomer and one.sent][:1]

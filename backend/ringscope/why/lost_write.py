@@ -1,4 +1,4 @@
-"""How an acknowledged write was lost: who stored it, and what took it from each of them."""
+"""Explain how an acknowledged write was lost: which peers stored it, and how each lost it."""
 
 from collections.abc import Iterator
 
@@ -13,14 +13,14 @@ from ringscope.why.facts.clients import ClientAsked, CopiesChanged
 from ringscope.why.facts.store import WriteLost
 from ringscope.why.store.repairs import find_repair
 
-#: Steps about its copies, besides the first.
+#: The most steps about the write's copies, not counting the first step.
 _CHANGES = 6
 
 
 def lost_write_steps(
     rerun: Rerun, key: str, last: int, incidents: CauseTracker
 ) -> list[ExplanationStep]:
-    """Return the story of the write of `key` that is lost after tick `last`."""
+    """Return the steps that show how a write of `key` came to be lost by tick `last`."""
     events = [event for span in rerun.spans(last + 1) for event in span.events]
     lost = find_lost_write(rerun.scenario, events, key)
     number, gone = lost.write.transaction, lost.gone or last
@@ -44,7 +44,7 @@ def lost_write_steps(
             winners |= {change.version} if isinstance(change, CopyStored) else set()
     told = sorted(merged(facts), key=lambda fact: fact.tick)
     steps = map(new_step, [asked, *told[:1], *told[1:][-_CHANGES:]])
-    if not copies:  # it counted as done because a higher version was there already
+    if not copies:  # The write was confirmed only because a higher version already existed.
         winners.add(max((e.version for e in stored if e.tick <= gone), default=NO_VERSION))
     winners -= {e.version for e in stored if e.cause == "write"}
     repaired = {e.version: e for e in stored if e.cause == "repair" and e.version in winners}
@@ -53,7 +53,10 @@ def lost_write_steps(
 
 
 def _absence(copy: CopyStored, until: int, incidents: CauseTracker) -> Iterator[Incident]:
-    """Yield the crash or leave of the peer that has `copy`, and its return, up to tick `until`."""
+    """Yield the crash or leave of the peer that stored `copy`, and then its restart, if any.
+
+    Only incidents after the copy was stored and up to tick `until` count.
+    """
     stop = incidents.last(copy.peer, until, *ABSENCES)
     if stop and stop.began >= copy.tick + (copy.cause == "disk"):
         yield stop
@@ -62,7 +65,7 @@ def _absence(copy: CopyStored, until: int, incidents: CauseTracker) -> Iterator[
 
 
 def _loss(copy: CopyStored, change: CopyStored | CopyDropped) -> WriteLost | None:
-    """Return what the next `change` at its peer did to `copy`; None if it has kept the value."""
+    """Return a fact on how `change` dropped or replaced `copy`, or None if the value stayed."""
     subject = change.tick, (copy.peer,), copy.key, copy.value
     if isinstance(change, CopyDropped):
         return WriteLost(*subject, "dropped")

@@ -1,4 +1,4 @@
-"""What one message carried, and what it changed at its target."""
+"""Explain what one message carried, and what it changed at its receiver."""
 
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
@@ -80,16 +80,19 @@ class WhyMessage(msgspec.Struct, frozen=True, tag=True):
     message: str
 
     def answer(self, rerun: Rerun) -> Explanation:
-        """Explain it; raises `QueryError` if there is no such message."""
+        """Explain the message's content and effect. Raises `QueryError` if the id is unknown."""
         return _Delivery(rerun, self.message).explain()
 
 
 class _Delivery:
-    """A message when it was sent, and when it arrived.
+    """Follows one message from its sending to its arrival, and explains its effect.
 
-    `_sent`: heartbeats in it; `_before`: those that its target knew before it arrived.
-    `_at_arrival`: events of the tick in which it arrived.
-    `_content`: of a message of the store; `_reactions`: how its target reacted.
+    Attributes:
+        _sent: The heartbeats in the message, by member.
+        _before: The heartbeats that the receiver knew just before the message arrived.
+        _at_arrival: The events of the tick in which the message arrived.
+        _content: The content, if this is a message of the store layer.
+        _reactions: Facts on how the built-in store reacted to the message.
     """
 
     def __init__(self, rerun: Rerun, wanted: str) -> None:
@@ -116,7 +119,7 @@ class _Delivery:
         self._of_node = self._watch(rerun) if self._has_handlers and is_own else None
 
     def _watch(self, rerun: Rerun) -> SentMessage:
-        """Return a message of users' nodes with the calls that sent and handled it."""
+        """Rerun the user's code to find the handler calls that sent and received the message."""
         message = self._message
         ticks = range(message.tick, (message.arrival or message.tick) + 1)
         handlers = HandlerTracker(ticks, detailed=[message.target])
@@ -125,7 +128,10 @@ class _Delivery:
         return next(one for call in calls for one in call.sent if one.traced.id == message.id)
 
     def _follow(self, rerun: Rerun, wanted: str) -> TracedMessage:
-        """Return the message, followed until it has arrived or never will."""
+        """Run until the message with the id `wanted` arrives or is lost, and return it.
+
+        This also fills in the attributes that describe its content and its arrival.
+        """
         tracker = MessageTracker(self._candidates)
         message = None
         for tick in rerun.ticks(traced=range(self._tick, rerun.until)):
@@ -157,7 +163,7 @@ class _Delivery:
         return message
 
     def _heartbeats_in(self, message: TracedMessage, tick: ComputedTick) -> Row:
-        """Return by member the heartbeats in a message that was sent in `tick`."""
+        """Return the heartbeats, indexed by member, in a message that was sent in `tick`."""
         if message.layer == "store":
             return self._sent
         report: Row = tick.cluster.group.reports(tick.number)[message.source - 1].copy()
@@ -170,7 +176,7 @@ class _Delivery:
         return all_message_numbers(event) if is_candidate else ()
 
     def explain(self) -> Explanation:
-        """Return what the message carried, and what it changed."""
+        """Return the explanation of what the message carried, and what it changed."""
         message = self._message
         first, *further = self._effects()
         hindered = [first] if further and isinstance(first, MessageHindered) else []
@@ -194,7 +200,10 @@ class _Delivery:
 
     @property
     def _end(self) -> tuple[int, tuple[int], str]:
-        """The tick of its arrival, or of its sending if there is none; its target; its id."""
+        """The first fields of a fact about the delivery: (tick, (receiver,), message id).
+
+        The tick is the arrival tick, or the sending tick if the message did not arrive.
+        """
         message = self._message
         has_arrived = message.arrival is not None and self._at_arrival
         return (
@@ -228,7 +237,7 @@ class _Delivery:
         return carried()
 
     def _react(self, message: TracedMessage, tick: ComputedTick) -> Iterator[AnyFact]:
-        """Yield how the target reacted in `tick` to a message of the store."""
+        """Yield facts on how the built-in store reacted to a message that arrived in `tick`."""
         peer, content = message.target, self._content
         if message.transaction == 0:
             for how, other in self._react_to_hand_over(message, tick):
@@ -260,7 +269,10 @@ class _Delivery:
     def _react_to_hand_over(
         self, message: TracedMessage, tick: ComputedTick
     ) -> Iterator[tuple[Reaction, int]]:
-        """Yield the reaction, with a third peer or a term that it names, or 0."""
+        """Yield the receiver's reaction to a message that belongs to no client operation.
+
+        The second item of the pair is the peer or the term that the reaction mentions, or else 0.
+        """
         peer, node = message.target, tick.cluster.store_node(message.target)
         sent = tick.cluster.network.store_sent
         back = {one.kind for *ends, one in sent if ends == [peer, message.source]}
@@ -283,7 +295,7 @@ class _Delivery:
                 yield "goodbye-free" if node.may_say_goodbye else "goodbye-waits", 0
 
     def _effects(self) -> list[AnyFact]:
-        """Return each change, or why there was none."""
+        """Return a fact for each change that the message caused, or for why it caused none."""
         message = self._message
         faults = [*map(fault_fact, self._incidents.faults_blocking([message], self._until))]
         hindered = MessageHindered(*self._end, message.fate_text, faults)
@@ -314,7 +326,7 @@ class _Delivery:
         return self._moved("unhandled" if has_started else "too-early")
 
     def _list_changes(self) -> Iterator[AnyFact]:
-        """Yield what changed in the member list of its target."""
+        """Yield facts on how the message changed its receiver's member list."""
         message, target = self._message, self._message.target
         size = min(len(self._sent), len(self._before))
         newer = (np.flatnonzero(self._sent[:size] > self._before[:size]) + 1).tolist()
@@ -335,7 +347,7 @@ class _Delivery:
                 yield ListUpdated(*self._end[:2], how, changed)
 
     def _store_changes(self) -> Iterator[AnyFact]:
-        """Yield what its target did with a message of the store."""
+        """Yield facts on what the receiver did with a message of the built-in store."""
         message, target = self._message, self._message.target
         content = self._content
         carried = {*content.copies} if isinstance(content, CARRIERS) else set()
@@ -359,7 +371,10 @@ class _Delivery:
 
 
 def _faults_of(message: TracedMessage, sent: Iterable[TracedMessage]) -> Sequence[str]:
-    """Return the lines that affect just this one of the messages `sent` in its tick and layer."""
+    """Return the faults, as text, that would lose, delay or duplicate only `message`.
+
+    `sent` must hold all messages of the same tick and layer.
+    """
     which = message.kind, message.source, message.target
     if message.is_lost or message.is_copy or message.source == message.target:
         return ()

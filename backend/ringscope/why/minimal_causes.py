@@ -1,4 +1,9 @@
-"""Which causes matter: found by running the scenario again without some of them."""
+"""Find the root causes of an effect by running the scenario again without some of its actions.
+
+The caller supplies `happens_without(actions)`, which does such a rerun and returns whether the
+effect still happens. Reruns are slow, so the search leaves out groups of actions at once and then
+shrinks the group (delta debugging).
+"""
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import cache
@@ -11,17 +16,21 @@ from ringscope.history.incidents import Incident
 
 Actions: TypeAlias = frozenset[Action]
 
-#: Up to this many actions are tried in the place of a cause that was found.
+#: Checks that need reruns for every single action are done only for up to this many actions.
 _FEW = 6
-#: Up to this many further actions are left out one by one, and others in groups.
+#: This many actions are left out one at a time. The remaining actions are left out in groups.
 _ONE_BY_ONE = 24
 
 _Item = TypeVar("_Item")
 
 
 class Causes(NamedTuple):
-    """The `roots` of an effect, and `doubtful` actions: without any one of these it does not
-    happen either, but maybe only because chance falls otherwise.
+    """The result of a search for the causes of an effect.
+
+    Attributes:
+        roots: The proven root causes.
+        doubtful: Actions whose removal also prevents the effect, but perhaps only because the
+            random draws of the run change.
     """
 
     roots: list[Incident]
@@ -36,13 +45,20 @@ def all_causes(
     is_luck: Callable[[Actions, Sequence[Incident]], bool] = lambda *_: False,
     endings: Iterable[Action] = (),
 ) -> Causes:
-    """Return the `minimal_causes`, and every other one that the effect needs.
+    """Return the result of `minimal_causes`, plus every other cause that the effect needs.
 
-    A trace shows only the last link of a chain: a crash that made a hand-over necessary, but not
-    the cut that blocks it.  So each action is left out alone, and those `in_force` also together.
+    A trace shows only the last cause in a chain. For example, it shows the crash that made a
+    hand-over necessary, but not the network cut that blocks it. So each other action is also left
+    out on its own.
 
-    is_luck: gets actions that prevent the effect, and the causes so far.
-    endings: actions such as `HEAL`, which begin no incident, and so can only be doubtful.
+    Args:
+        happens_without: Reruns without some actions, and returns whether the effect happens.
+        near: The incidents that the trace of the effect shows.
+        active: The incidents that were active during the effect. They are also left out together.
+        every: All incidents up to the effect.
+        is_luck: Takes actions whose removal prevents the effect, and the minimal causes. Returns
+            whether that may be a coincidence.
+        endings: Actions such as `HEAL`. They begin no incident, so they can only be doubtful.
     """
     happens = cache(lambda missing: not missing or happens_without(missing))
     first = minimal_causes(happens, near, every)
@@ -51,7 +67,7 @@ def all_causes(
     more = [Actions([one]) for one in _needed(happens, others)]
     lasting = actions_of(in_force)
     if found.union(*more).isdisjoint(lasting) and (together := _fewest(happens, lasting)):
-        more.append(together)  # each of them is enough for the effect
+        more.append(together)  # Each of these actions alone is enough to cause the effect.
     doubtful = [*_needed(happens, [*endings])]
     for some in more:
         if not is_luck(some, first) and not happens(found | some):
@@ -64,7 +80,7 @@ def all_causes(
 
 
 def _needed(happens: Callable[[Actions], bool], actions: list[Action]) -> Iterator[Action]:
-    """Yield the actions of which each prevents the effect when it alone is missing."""
+    """Yield each action whose removal alone prevents the effect."""
     groups = [*([one] for one in actions[:_ONE_BY_ONE]), actions[_ONE_BY_ONE:]]
     for group in groups:
         if happens(Actions(group)):
@@ -80,14 +96,15 @@ def minimal_causes(
     near: Iterable[Incident],
     others: Iterable[Incident] = (),
 ) -> list[Incident]:
-    """Return the causes without which an effect does not happen; empty if it always happens.
+    """Return a small set of incidents without which an effect does not happen.
 
-    It does not happen without all of them, and each makes the difference: alone, or when some of
-    the others are missing, too.
+    Leaving out all of them prevents the effect. Each of them matters, either on its own or when
+    some of the others are left out too. The list is empty if no such set is found.
 
-    happens_without: runs the scenario without some actions, and returns whether the effect happens.
-    near: causes that the trace of the effect shows.  If it happens without them all, there is
-    another cause, which is searched for among `others` too.
+    Args:
+        happens_without: Reruns without some actions, and returns whether the effect happens.
+        near: The incidents that the trace of the effect shows. They are tried first.
+        others: Further incidents, which are tried if the effect happens even without all of `near`.
     """
 
     @cache
@@ -108,7 +125,10 @@ def minimal_causes(
 
 
 def minimal_actions(happens_without: Callable[[Actions], bool], actions: list[Action]) -> Actions:
-    """Return, like `minimal_causes`, those of `actions` without which an effect does not happen."""
+    """Return a small subset of `actions` without which an effect does not happen.
+
+    This is `minimal_causes` for actions instead of incidents.
+    """
     happens = cache(lambda missing: not missing or happens_without(missing))
     found = _fewest(happens, actions)
     if found and len(actions) <= _FEW:
@@ -117,26 +137,30 @@ def minimal_actions(happens_without: Callable[[Actions], bool], actions: list[Ac
 
 
 def all_do(actions: Iterable[Action], *impacts: FaultImpact) -> bool:
-    """Return whether each action is a fault with one of these impacts."""
+    """Return whether every action is a fault with one of these impacts, such as "starts"."""
     return all(isinstance(one, Fault) and one.does in impacts for one in actions)
 
 
 def takes_all(happens_without: Callable[[Actions], bool], causes: Collection[Action]) -> bool:
-    """Return whether there are a few `causes`, and the effect needs every single one."""
+    """Return whether leaving out any single cause is enough to prevent the effect.
+
+    Always returns False for fewer than two causes, or for more than `_FEW`.
+    """
     return 1 < len(causes) <= _FEW and not any(happens_without(Actions([one])) for one in causes)
 
 
 def actions_of(causes: Iterable[Incident]) -> list[Action]:
-    """Return the actions behind `causes`, each once."""
+    """Return the actions that caused these incidents, in order and without duplicates."""
     return list(dict.fromkeys(cause.action for cause in causes if cause.action is not None))
 
 
 def _with_substitutes(
     happens: Callable[[Actions], bool], found: Actions, near: list[Action], every: list[Action]
 ) -> Actions:
-    """Return `found` and the `near` actions that can take the place of one of them.
+    """Return `found`, plus each action in `near` that could replace one of its actions.
 
-    Of two crashes that break a quorum, neither is more of a cause than the other.
+    For example, if two crashes together break a quorum, the search finds only one of them. But both
+    are equally a cause.
     """
     rests = [found - {action} for action in every if action in found]
     more = found.union(one for one in near if not all(happens(rest | {one}) for rest in rests))
@@ -144,14 +168,18 @@ def _with_substitutes(
 
 
 def _fewest(happens: Callable[[Actions], bool], actions: list[Action]) -> Actions:
-    """Return as few actions as prevent the effect when missing; empty if all do not."""
+    """Return a minimal set of actions whose removal prevents the effect.
+
+    The set is empty if the effect happens even without all of `actions`.
+    """
     return Actions(fewest(lambda some: not happens(Actions(some)), actions))
 
 
 def fewest(are_enough: Callable[[list[_Item]], bool], items: list[_Item]) -> list[_Item]:
-    """Return as few items as are enough, late ones rather than early ones.
+    """Shrink `items` to a minimal sublist for which `are_enough` is still true.
 
-    Empty if all together are not enough.  Tries to keep ever smaller parts (delta debugging).
+    This is delta debugging: it tries to drop ever smaller chunks. Earlier items are dropped first.
+    Returns an empty list if even all items together are not enough.
     """
     if not are_enough(items):
         return []

@@ -1,4 +1,7 @@
-"""Why the course's test does not fit a run in which the protocol did right."""
+"""Explain why a grading check failed although the protocol behaved correctly.
+
+This happens when extra actions create a situation that the course's test does not expect.
+"""
 
 from collections.abc import Sequence
 
@@ -20,9 +23,16 @@ def misfit(
     events: Sequence[AnyEvent],
     without: Sequence[AnyEvent],
 ) -> tuple[CheckOutgrown, list[ExplanationStep]]:
-    """Return `fact` with what the test did not reckon with, and steps that show it.
+    """Find out which assumption of the course's test the run broke.
 
-    one: the operation behind its check.  without: the events of the run in which that passes.
+    Args:
+        operation: The operation that the failed check is about, or None if it is about member
+            lists.
+        events: The events of the actual run.
+        without: The events of the run without the root causes, in which the check passes.
+
+    Returns:
+        `fact` with the broken assumption filled in if it was found, and steps that show it.
     """
     if one is None:
         return replace(fact, how="joins" if fact.check.endswith(".join") else "removals"), []

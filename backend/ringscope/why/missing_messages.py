@@ -1,4 +1,4 @@
-"""Messages that did not reach their targets in time, grouped by what became of them."""
+"""Explain messages that did not reach their receivers in time, grouped by delivery outcome."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
@@ -13,9 +13,11 @@ from ringscope.why.facts.messages import MessagesMissed
 
 
 class MissingMessages:
-    """Of `messages`, which no peer had got by tick `until`, those for which there was time.
+    """Groups messages that were not handled by tick `until` by the reason for that.
 
-    incidents: what kept them; candidates for root causes.
+    Duplicates made by the network are ignored, and so are messages sent too late to arrive.
+    `incidents` lists the faults, crashes and leaves that stopped the messages. They are candidates
+    for root causes.
     """
 
     def __init__(self, messages: Iterable[TracedMessage], causes: CauseTracker, until: int) -> None:
@@ -28,7 +30,13 @@ class MissingMessages:
         self.incidents = [*dict.fromkeys(self.incidents)]
 
     def steps(self, transaction: int = 0, meanwhile: bool = False) -> Iterator[ExplanationStep]:
-        """Yield a step for each fate; the parameters are those of `MessagesMissed`."""
+        """Yield one step for each group of messages with the same delivery outcome.
+
+        Args:
+            transaction: The number of the operation that the messages belong to, if it is to be
+                named.
+            meanwhile: Describe the messages as "sent meanwhile", independently of an operation.
+        """
         for fate, sent in self._by_fate.items():
             fact = replace(
                 fate,
@@ -43,7 +51,10 @@ class MissingMessages:
             yield new_step(fact, "missing", sent)
 
     def _fate(self, one: TracedMessage) -> MessagesMissed:
-        """Return the fate of a message, as a fact that names no message yet."""
+        """Return the delivery outcome of a message, as a fact that lists no messages yet.
+
+        The incidents responsible are added to `self.incidents`.
+        """
         fate = MessagesMissed(0, (), (), (), 0, self._until, "down")
         if one.arrival is None or one.arrival > self._until:
             faults = self._causes.faults_blocking([one], self._until)

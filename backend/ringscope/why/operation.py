@@ -1,4 +1,4 @@
-"""Why an operation ended as it did."""
+"""Explain why a client operation succeeded, failed, timed out or got a wrong answer."""
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
@@ -18,10 +18,10 @@ from ringscope.why.outcome import ExplainedOutcome, OutcomeCauses
 from ringscope.why.store import store_outcome
 from ringscope.why.traced_operation import TracedOperation, TracedRun
 
-#: Answers about many operations share this many ticks of further runs (a second or two).
-#: The scenes of a story, which are few and need their causes, get `_SHARED_RUNS` whole runs more.
+#: The work budget, in ticks, for the reruns that explain many operations at once (a second or two).
+#: A story has few scenes and needs their causes, so it gets `_SHARED_RUNS` whole runs in addition.
 _SHARED_WORK, _SHARED_RUNS = 30_000, 8
-#: A tick of users' nodes takes about as long as this many of the store.
+#: Computing a tick of users' nodes costs about as much as this many ticks of the built-in store.
 _NODE_SLOWDOWN = 4
 
 _Answer = TypeVar("_Answer")
@@ -33,7 +33,7 @@ class WhyOperation(msgspec.Struct, frozen=True, tag=True):
     transaction: int
 
     def answer(self, rerun: Rerun) -> Explanation:
-        """Explain its outcome, or why it has none yet.
+        """Explain the operation's outcome, or why it has not ended yet.
 
         Raises `QueryError` if there is no such operation.
         """
@@ -42,18 +42,24 @@ class WhyOperation(msgspec.Struct, frozen=True, tag=True):
 
 
 def explain_each(rerun: Rerun, transactions: Sequence[int]) -> Iterator[Explanation]:
-    """Yield the answer to `WhyOperation` for each transaction; they share their runs."""
+    """Yield an explanation for each operation. They share their reruns, and have no work limit."""
     if transactions:
         yield from map(_explanation, TracedRun(rerun, transactions).traced)
 
 
 def explain(rerun: Rerun, transactions: Iterable[int]) -> dict[int, Explanation]:
-    """Return answers to `WhyOperation` by transaction, without those that take too many runs."""
+    """Explain several operations, and return the explanations by transaction number.
+
+    The operations share a work budget. An operation is left out if its explanation exceeds it.
+    """
     return _answer_all(rerun, transactions, _explanation, runs=0)
 
 
 def outcome_causes(rerun: Rerun, transactions: Iterable[int]) -> dict[int, OutcomeCauses]:
-    """Return, like `explain`, the root causes of operations that have ended, for other texts."""
+    """Return the root causes of finished operations, by transaction number.
+
+    The operations share a work budget. An operation is left out if its search exceeds it.
+    """
     return _answer_all(rerun, transactions, lambda traced: outcome_of(traced).causes, _SHARED_RUNS)
 
 
@@ -99,7 +105,7 @@ def _explanation(traced: TracedOperation) -> Explanation:
 
 
 def running_operation(traced: TracedOperation) -> tuple[OutcomeFact, list[ExplanationStep]]:
-    """Return what an operation that has not ended is waiting for, and its steps so far."""
+    """Return a fact on what an unfinished operation is waiting for, and its steps so far."""
     if traced.run.has_handlers:
         from ringscope.why.nodes import node_outcome
 
@@ -110,7 +116,10 @@ def running_operation(traced: TracedOperation) -> tuple[OutcomeFact, list[Explan
 def outcome_of(
     traced: TracedOperation, found: Causes | None = None, is_stuck: bool = False
 ) -> ExplainedOutcome:
-    """Return the outcome of an operation that has ended; see `ExplainedOutcome`."""
+    """Return the object that explains a finished operation, for the store or for a user's code.
+
+    See `ExplainedOutcome` for the arguments.
+    """
     if traced.run.has_handlers:
         from ringscope.why.nodes import node_outcome
 

@@ -1,4 +1,4 @@
-"""The messages and replies of one operation, to be drawn."""
+"""Collect the messages and replies of an operation, so that the dashboard can draw them."""
 
 from collections.abc import Iterable, Iterator, Sequence
 
@@ -17,10 +17,14 @@ from ringscope.why.store.rounds import ROUND_TICKS, Round, RoundTracker
 
 
 class OperationMessage(msgspec.Struct, frozen=True, gc=False):
-    """A message between a coordinator and a replica.
+    """A message that two peers exchanged for an operation.
 
-    sent, arrives: the first snapshots after it was sent and after it arrived; `arrives` is null if
-    it did not arrive before the operation ended.
+    Times are snapshot numbers. Snapshot n shows the state after tick n - 1.
+
+    Attributes:
+        sent: The first snapshot after the message was sent.
+        arrives: The first snapshot after it arrived. Null if it had not arrived when the operation
+            ended.
     """
 
     sent: int
@@ -30,12 +34,13 @@ class OperationMessage(msgspec.Struct, frozen=True, gc=False):
 
 
 class OperationTrace(msgspec.Struct, frozen=True, gc=False):
-    """The round that decided an operation, and all its messages.
+    """The round that decided an operation, and the messages of all its rounds.
 
-    answers: replies that arrived in time; `tick` is the first snapshot after that, `ok` is false if
-    the copy did not allow the operation.
-    since: first snapshot of that round.
-    writes: whether it was a write round.
+    Attributes:
+        answers: The replies that arrived in time. Their `tick` is the first snapshot after the
+            arrival, and `ok` is false if the replica's copy did not allow the operation.
+        since: The first snapshot of the deciding round.
+        writes: Whether the deciding round was a write round.
     """
 
     transaction: int
@@ -49,14 +54,14 @@ class OperationTrace(msgspec.Struct, frozen=True, gc=False):
 def trace_operations(
     rerun: Rerun, operations: Iterable[OperationStarted]
 ) -> dict[int, OperationTrace]:
-    """Return the traces of operations by transaction; the run is computed once more for all."""
+    """Return the trace of each operation by transaction number. One rerun serves them all."""
     wanted = {one.transaction: one for one in operations}
     if wanted and has_handlers(scenario := rerun.scenario):
         found = _trace_lineages(rerun, [*wanted.values()], scenario.operation_timeout)
         return {trace.transaction: trace for trace in found}
     traces: dict[int, OperationTrace] = {}
     running: dict[int, RoundTracker] = {}
-    # Events about messages are expensive, so a tick is added only while an operation runs.
+    # Message events are expensive, so they are recorded only in ticks in which an operation runs.
     traced = {one.tick for one in wanted.values()}
     for tick in rerun.ticks(traced=traced, since=min(traced)) if wanted else ():
         for event in tick.events:
@@ -78,7 +83,7 @@ def trace_operations(
 def _trace_lineages(
     rerun: Rerun, wanted: Sequence[OperationStarted], timeout: int
 ) -> Iterator[OperationTrace]:
-    """Yield the traces of operations on users' nodes, which have no rounds."""
+    """Yield the traces of operations on users' nodes, using handler calls instead of rounds."""
     watched = operation_ticks(wanted, timeout)
     handlers, operations = HandlerTracker(watched), OperationTracker()
     for tick in handlers.ticks(rerun, max(watched) + 1):
@@ -96,8 +101,8 @@ def _trace_lineages(
 def _trace(started: OperationStarted, rounds: Sequence[Round], end: int) -> OperationTrace:
     last = rounds[-1]
     if len(rounds) > 1 and last.until - last.since < ROUND_TICKS:
-        last = rounds[-2]  # the last one was too short for replies
-    # The page draws the first answers as the quorum, so the order within a tick counts.
+        last = rounds[-2]  # The last round was too short for any reply.
+    # The dashboard draws the first answers as the quorum, so the order within a tick matters.
     replies = sorted(last.counted_replies().items(), key=lambda one: one[1].message.position)
     answers = [
         ReplicaAnswer((message.arrival or 0) + 1, replica, _allows(last, reply, started))
@@ -115,7 +120,7 @@ def _trace(started: OperationStarted, rounds: Sequence[Round], end: int) -> Oper
 
 
 def trace_logged_operation(operation: OperationView) -> OperationTrace:
-    """Return the trace of an operation in a log, which contains answers but no messages."""
+    """Return the trace of an operation that is known only from a log: answers, but no messages."""
     last = {answer.peer: answer for answer in reversed(operation.answers)}
     answers = [ReplicaAnswer(one.tick + 1, one.peer, one.ok) for one in last.values()]
     answers.sort(key=lambda answer: answer.tick)

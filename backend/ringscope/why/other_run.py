@@ -1,4 +1,4 @@
-"""The run without the root causes of an explanation, as a scenario that anybody can open."""
+"""Build a `.conf` file for the same run without its root causes, so that a user can open it."""
 
 from collections.abc import Collection
 
@@ -11,27 +11,30 @@ from ringscope.scenario.course_driver import course_timeline
 from ringscope.simulation.inputs import RunInputs
 from ringscope.why.explanation import Explanation
 
-#: A test with more lines than this is not spelled out.
+#: The most actions of the course's test that are written out as `AT` lines.
 _MAX_SPELLED = 1_000
 
 
 def with_other_run(explanation: Explanation, inputs: RunInputs) -> Explanation:
-    """Return an explanation of the run `inputs` with its `other_run`."""
+    """Return `explanation` with `other_run` set to the `.conf` text without the root causes."""
     return replace(explanation, other_run=conf_without(inputs, explanation.without))
 
 
 def conf_without(inputs: RunInputs, lines: Collection[str]) -> str:
-    """Return the run without these lines as one `.conf`; empty if no `.conf` can say that.
+    """Return the text of a `.conf` file for the run `inputs` without the given scenario lines.
 
-    To leave out a line of the course's test, the rest of that test is spelled out.  A line that
-    needed a missing one, as a restart needs its crash, has no effect in that run, and a scenario
-    would refuse it; so it is left out, too.
+    To leave out an action of the course's test, the rest of that test is written as `AT` lines.
+    Lines that depend on an omitted line, such as the restart after an omitted crash, are left out
+    too, because the parser would reject them.
+
+    Returns an empty string if `lines` is empty, or if no `.conf` file can express the run.
     """
     scenario, text = inputs.scenario, inputs.conf
     actions = [*scenario.timeline, *inputs.actions]
     if not {*lines} <= {*map(str, actions)}:
         test = course_timeline(scenario, inputs.seed)
-        # The course's driver asks the peers' own program which replicas to crash; no line does.
+        # The course's driver calls the student's program to choose the replicas to crash. An `AT`
+        # line cannot express that.
         if len(test) > _MAX_SPELLED or (scenario.crud_test and scenario.capabilities.is_remote):
             return ""
         keeps_loss = not any(isinstance(one, Drop) and str(one) in lines for one in test)

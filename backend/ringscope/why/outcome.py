@@ -1,4 +1,9 @@
-"""The outcome of an operation and its root causes, which are found alike for any protocol."""
+"""Find the root causes of an operation's outcome, in the same way for every protocol.
+
+`ExplainedOutcome` reruns the scenario without some actions and checks whether the operation then
+ends better. Its subclasses in `store` and `nodes` add the protocol's steps between the root causes
+and the outcome.
+"""
 
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator, Sequence
@@ -37,16 +42,19 @@ from ringscope.why.minimal_causes import (
 from ringscope.why.results import shown_result
 from ringscope.why.traced_operation import TracedOperation
 
-#: Of the restarts without a disk, the last so many are tried with one.
+#: At most this many of the latest restarts without `KEEP` are tried again with `KEEP`.
 _DISKS = 4
 
 
 class OutcomeCauses(NamedTuple):
-    """Root causes of the outcome of an operation.
+    """The root causes of an operation's outcome.
 
-    decided: sentences about what clients had done before, or about exceptions of nodes.
-    otherwise: how it would have ended without the faults; None if there are none.
-    over: the tick by which all faults were over, if that was long before a timeout.
+    Attributes:
+        faults: The incidents that are proven root causes.
+        decided: Sentences about other causes: earlier client operations, or exceptions in nodes.
+        otherwise: The same operation in the run without `faults`. None if there are no faults, or
+            if the operation does not start in that run.
+        over: For a timeout long after all `faults` had ended, the tick in which the last one ended.
     """
 
     faults: Sequence[Incident]
@@ -56,11 +64,14 @@ class OutcomeCauses(NamedTuple):
 
 
 class ExplainedOutcome(ABC):
-    """The outcome of an operation with its root causes, as an answer, steps and notes.
+    """Base class that explains a finished operation with an answer, steps and notes.
 
-    wrong: what its answer contradicts; None if nothing.
-    found: the causes, if a wider question has them already; otherwise they are sought.
-    is_stuck: it timed out although an answer was due.
+    The attribute `wrong` describes how the operation's result contradicts other operations. It is
+    None if the result is not wrong.
+
+    Args:
+        found: The causes, if they are already known. Otherwise they are searched for.
+        is_stuck: Whether the operation timed out although it should have got an answer.
     """
 
     def __init__(
@@ -80,15 +91,15 @@ class ExplainedOutcome(ABC):
 
     @abstractmethod
     def _mechanism(self) -> OutcomeFact:
-        """Return what decided an outcome that is neither wrong nor lost."""
+        """Return the fact that decided the outcome. Not called for wrong or lost operations."""
 
     @abstractmethod
     def _suspects(self) -> list[Incident]:
-        """Return the incidents that its trace shows."""
+        """Return the incidents that visibly affected the operation, as candidate root causes."""
 
     @abstractmethod
     def _decided(self) -> list[str]:
-        """Return `OutcomeCauses.decided`."""
+        """Return sentences about causes other than faults: earlier operations or exceptions."""
 
     def _answerer(self) -> int:
         return self._ended.coordinator
@@ -96,7 +107,7 @@ class ExplainedOutcome(ABC):
     # --- what is told ----------------------------------------------------------------------------
 
     def summary(self) -> OutcomeFact:
-        """Return what decided its outcome, in one fact."""
+        """Return the one fact that best says what decided the operation's outcome."""
         ended, wrong = self._ended, self.wrong
         if ended.outcome == "lost":
             return CoordinatorLost(ended.tick, (ended.coordinator,), ended.transaction)
@@ -121,11 +132,11 @@ class ExplainedOutcome(ABC):
         )
 
     def answer(self) -> list[AnyFact]:
-        """Return what decided its outcome, and the outcome without the root causes."""
+        """Return facts on what decided the outcome, and on the outcome without the root causes."""
         return [self.summary(), *self._without_faults()]
 
     def steps(self) -> list[ExplanationStep]:
-        """Return the steps in order of time."""
+        """Return all steps in order of time, from the root causes to the client's result."""
         roots = [*incident_steps(self._faults)]
         if self._ended.outcome == "lost" and not roots:
             roots = [*incident_steps(self._suspects(), "cause")]
@@ -133,23 +144,23 @@ class ExplainedOutcome(ABC):
         return [*in_order(roots, disks, self.between()), new_step(self.effect(), "effect")]
 
     def effect(self) -> ClientGot:
-        """Return what the client got."""
+        """Return the fact that states which result the client got."""
         ended, started = self._ended, self._traced.started
         got = shown_result(started, ended.outcome, ended.value) if self.wrong else ""
         about = ended.transaction, ended.outcome, got
         return ClientGot(ended.tick, (ended.coordinator,), *about, logged=ended.logged)
 
     def notes(self) -> list[AnyFact]:
-        """Return what qualifies the root causes, and what else would have let it end better."""
+        """Return caveats about the root causes, and other changes that would have helped."""
         luck = doubts(self._found, self._ended.tick, self._ended.transaction)
         return [*self._lasting(), *luck, *self._needed_disks[1], *self.cures()]
 
     def left_out(self) -> list[AnyFact]:
-        """Return which peers a wrong answer has left out, if that is known."""
+        """Return facts about peers whose data a wrong answer ignored. By default there are none."""
         return []
 
     def cures(self) -> list[AnyFact]:
-        """Return what would let a client get an answer."""
+        """Return suggested fixes for an operation that timed out, such as a longer timeout."""
         is_delayed = self._ended.outcome == "timeout" and _delay_of(self._faults) > 0
         return [*self._with_more_time()] if self._is_calm_timeout or is_delayed else []
 
@@ -157,7 +168,7 @@ class ExplainedOutcome(ABC):
 
     @property
     def _is_plain(self) -> bool:
-        """Whether it ended so well that no fault is to blame."""
+        """Whether the operation succeeded normally, so that there is no cause to search for."""
         return self._ended.outcome == "success" and not self.wrong
 
     @cached_property
@@ -166,7 +177,8 @@ class ExplainedOutcome(ABC):
             return self._given or Causes([], [])
         first, last = self._started, self._ended.tick
         near, every = self._suspects(), self._traced.incidents.until(last)
-        # Most refusals are no fault's doing, and would each cost one of the shared runs per action.
+        # Most refusals are not caused by a fault, and the full search costs one rerun per action.
+        # So if the work budget is limited, try the cheap search first.
         happens = cache(self._is_as_bad_without)
         is_refusal = self._ended.outcome == "failure" and not self.wrong
         is_rushed = is_refusal and self._run.alternatives.is_limited
@@ -183,9 +195,13 @@ class ExplainedOutcome(ABC):
     def _may_be_luck(
         self, near: Sequence[Incident], actions: Actions, roots: Sequence[Incident]
     ) -> bool:
-        """Return whether the run without `actions` may end better only since other lots are drawn:
-        for the coordinator, for the messages that a fault among the `roots` loses or delays, or for
-        the replicas, if a peer stays down whose crash made no difference.
+        """Return whether leaving out `actions` may improve the outcome only by coincidence.
+
+        Actions that caused an incident in `near` are never a coincidence. Others may be if:
+
+        - the operation gets a different coordinator without them,
+        - the action restarts a peer whose crash made no difference, which changes the replicas, or
+        - a fault in `roots` loses or delays messages at random.
         """
         if actions <= {*actions_of(near)}:
             return False
@@ -205,10 +221,11 @@ class ExplainedOutcome(ABC):
         return [stop] if stop else []
 
     def _is_as_bad_without(self, actions: Actions) -> bool:
-        """Return whether it ends no better without these actions, or does not start at all."""
-        # No answer is no wrong one, so a fault is needed, too, if without it the operation times
-        # out, or still waits when the run ends.  But a restart is no fault, although a peer that
-        # stays down cannot answer.
+        """Return whether the operation ends no better, or never starts, without `actions`."""
+        # Getting no answer is better than getting a wrong answer. So a fault also counts as a cause
+        # if, without it, the operation times out or is still waiting at the end. Restarts are the
+        # exception: a peer that stays down cannot answer, but that is no reason to blame its
+        # restart.
         calls = self._run.alternatives.without(actions, self._id)
         return self._is_as_bad(calls, silence_is_better=not all_do(actions, "starts"))
 
@@ -228,7 +245,7 @@ class ExplainedOutcome(ABC):
 
     @cached_property
     def causes(self) -> OutcomeCauses:
-        """Its root causes."""
+        """The root causes of the outcome, and how the operation ends without them."""
         other = None
         if actions := Actions(actions_of(self._faults)):
             other = self._run.alternatives.without(actions, self._id).find(self._id)
@@ -236,12 +253,16 @@ class ExplainedOutcome(ABC):
 
     @property
     def takes_all(self) -> bool:
-        """Whether it has several root causes, and ends better without any one of them."""
+        """Whether there are several root causes, and leaving out any one improves the outcome."""
         return takes_all(self._is_as_bad_without, actions_of(self._faults))
 
     @cached_property
     def _long_over(self) -> int | None:
-        """See `OutcomeCauses.over`; after that time the protocol is to blame, too."""
+        """For a timeout, the tick in which the last root cause ended, if that was long before.
+
+        "Long" means that the peers had time to recover before the operation started, so the
+        protocol is to blame too. In all other cases this is None.
+        """
         ends = [one.ended for one in self._faults]
         if self._ended.outcome != "timeout" or not ends or None in ends:
             return None
@@ -250,7 +271,7 @@ class ExplainedOutcome(ABC):
 
     @property
     def _is_calm_timeout(self) -> bool:
-        """Whether it timed out with no fault to blame, or only with some that are long over."""
+        """Whether the operation timed out without a root cause, or long after all had ended."""
         return self._ended.outcome == "timeout" and (
             self._long_over is not None or not self._faults
         )
@@ -262,7 +283,7 @@ class ExplainedOutcome(ABC):
     # --- other runs ------------------------------------------------------------------------------
 
     def _lasting(self) -> Iterator[AnyFact]:
-        """Yield which roots of a timeout were still in force, if not all were."""
+        """For a timeout, yield a note if some or all root causes had ended before the operation."""
         if self._ended.outcome != "timeout":
             return
         lasting = [one for one in self._faults if one.is_active(self._started, self._ended.tick)]
@@ -273,7 +294,11 @@ class ExplainedOutcome(ABC):
 
     @cached_property
     def _needed_disks(self) -> tuple[list[Incident], list[AnyFact]]:
-        """The restarts without `KEEP` with whose disks it would have ended well, and how."""
+        """The restarts that would have saved the operation if they had kept their disks.
+
+        The second item is a list with a fact that says so. Both lists are empty if `KEEP` does not
+        help.
+        """
         last, offered = self._ended.tick, self._run.rerun.scenario.capabilities
         is_by_crash = any(one.kind == "crashed" for one in self._faults)
         is_good = self._ended.outcome == "success" and not self.wrong
@@ -296,7 +321,11 @@ class ExplainedOutcome(ABC):
         return needed, [fact]
 
     def _with_more_time(self) -> Iterator[AnyFact]:
-        """Yield a timeout with which it gets an answer: the ticks that it takes, if these do."""
+        """Yield a fact that suggests a longer `OPERATION_TIMEOUT`, if that gets an answer.
+
+        A generous timeout is tried first. It is then lowered to the ticks that the operation took,
+        if that still works.
+        """
         timeout = self._run.timeout
         in_force = self._traced.incidents.faults_during(self._started, self._ended.tick)
         longer = min(timeout * (2 + _delay_of({*in_force, *self._faults})), MAX_TICKS)
@@ -307,7 +336,10 @@ class ExplainedOutcome(ABC):
         yield WithMoreTime(self._ended.tick, (), self._ended.transaction, timeout, longer, took)
 
     def _ticks_with(self, timeout: int) -> int:
-        """Return the ticks until its answer under this timeout; 0 if none is known."""
+        """Return how many ticks the operation needs to get an answer with this `timeout`.
+
+        Returns 0 if it gets no answer, or if the work budget is used up.
+        """
         try:
             other = self._run.alternatives.with_timeout(timeout, self._id).find(self._id)
         except WorkLimitError:
@@ -315,7 +347,7 @@ class ExplainedOutcome(ABC):
         return (other.ended or 0) - other.started if other and other.answered else 0
 
     def _without_faults(self) -> Iterator[AnyFact]:
-        """Yield how it would have ended without the faults."""
+        """Yield a fact on how the operation would have ended without the root causes."""
         other, ended = self.causes.otherwise, self._ended
         if other is None or other.outcome is None or other.ended is None:
             return
@@ -329,5 +361,5 @@ class ExplainedOutcome(ABC):
 
 
 def _delay_of(incidents: Iterable[Incident]) -> int:
-    """Return the most ticks that these add to a message."""
+    """Return the longest total delay, in ticks, that these faults can add to a message."""
     return sum(found.delay for one in incidents if (found := find_obstacle(one)))

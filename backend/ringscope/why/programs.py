@@ -1,4 +1,4 @@
-"""What an explanation gains if the peers are an ordinary program: its output, and seconds."""
+"""Add printed output and times in seconds to explanations of peers that are ordinary programs."""
 
 from collections import defaultdict
 from dataclasses import replace as other_rerun
@@ -14,13 +14,16 @@ from ringscope.simulation.rerun import Rerun, RerunCache
 from ringscope.why.explanation import Explanation, ExplanationStep, new_step
 from ringscope.why.facts.programs import PeerPrinted, SystemObserved
 
-#: The most steps that get their output, the most lines of each, and the most observations.
+#: The most steps that show printed output, the most lines per step, and the most observations.
 _STEPS, _LINES, _OBSERVATIONS = 4, 2, 3
 
 
 def with_output(told: Explanation, rerun: Rerun) -> Explanation:
-    """Return an explanation about a program with what was printed at its last steps, what the
-    system had seen by then, and the seconds of its ticks.  Any other one stays as it is.
+    """Add a program's printed output, and times in seconds, to an explanation.
+
+    The output is added to the last few steps. The latest observations of the program's virtual
+    system become notes. If the peers are not an ordinary program, the explanation is returned
+    unchanged.
     """
     tick_ms = rerun.scenario.capabilities.tick_ms
     if tick_ms is None or not told.steps:
@@ -55,7 +58,7 @@ def _timed(step: ExplanationStep, tick_ms: int) -> ExplanationStep:
 
 
 def _output(rerun: Rerun, until: int) -> tuple[dict[tuple[int, int], list[str]], Observations]:
-    """Return the printed lines by tick and peer, and the observations."""
+    """Rerun up to `until`. Return the printed lines by (tick, peer), and the observations."""
 
     def new_cluster() -> Cluster:
         (cluster := rerun.new_cluster()).hosting.reports_prints = True

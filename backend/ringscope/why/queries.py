@@ -1,4 +1,4 @@
-"""All queries about a run; each has a method `answer`."""
+"""All queries that can be made about a run. Each query has an `answer` method."""
 
 from typing import TypeAlias
 

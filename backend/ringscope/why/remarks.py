@@ -1,4 +1,4 @@
-"""The explanation of a violation as the remarks at the head of a finding."""
+"""Turn the explanation of a violation into comments for the head of a finding's `.conf` file."""
 
 from collections.abc import Sequence
 from typing import NamedTuple
@@ -8,10 +8,12 @@ from ringscope.simulation.rerun import QueryError
 
 
 class Remarks(NamedTuple):
-    """What a finding says about its violation.
+    """The notes that the failure search reports with a violation.
 
-    headline: that of its explanation, if it has one.  steps: these are only in its file.
-    judged: what follows for the author of the code.
+    Attributes:
+        headline: The headline of the explanation, or empty if there is no explanation.
+        steps: The steps as text. They go into the finding's file, but not into its summary.
+        judged: Sentences on what the violation means for the author of the code.
     """
 
     headline: str = ""
@@ -20,10 +22,11 @@ class Remarks(NamedTuple):
 
 
 def explain_violation(inputs: RunInputs, name: str) -> Remarks:
-    """Return why the property `name` is violated, with a remark for each step.
+    """Explain why the property `name` is violated, as a headline and a line for each step.
 
-    The finding has the verdict and the lines of the root causes, so no step says them again.
-    But no line says where a crash within a step has struck.
+    The finding already shows the verdict and the scenario lines of the root causes, so those steps
+    are left out. A crash in the middle of a handler is kept, because its scenario line does not say
+    where it happened.
     """
     from ringscope.why.programs import with_output
     from ringscope.why.violation import WhyProperty
@@ -31,7 +34,7 @@ def explain_violation(inputs: RunInputs, name: str) -> Remarks:
     try:
         rerun = inputs.rerun(checkpoints=False)
         told = with_output(WhyProperty(name).answer(rerun), rerun)
-    except QueryError:  # the search also judges what no property of the run states
+    except QueryError:  # The search also checks guarantees that are not properties of the run.
         return Remarks()
     from ringscope.why.facts.verdicts import PropertyViolated
 

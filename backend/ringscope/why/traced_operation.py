@@ -1,4 +1,8 @@
-"""What is known of one operation: its rounds, the copies of its key, and the incidents before."""
+"""Rerun a scenario and record what is needed to explain some of its client operations.
+
+`TracedRun` holds the data that they share, such as the incidents. Each `TracedOperation` holds the
+rounds of one operation and the copies of its key.
+"""
 
 from bisect import bisect_right
 from collections import defaultdict
@@ -39,14 +43,18 @@ class Writer(NamedTuple):
 
 
 class TracedRun:
-    """A run, computed once to follow some operations to their ends, or to its own.
+    """Computes a run once, and traces the given operations until they or the run end.
 
-    traced: these operations; raises `QueryError` if one does not exist.
-    stored, dropped: by key, the copies that peers stored and removed.
-    endings: its actions that end a fault.
-    has_handlers: its peers run users' code.
-    is_linearizable: it is meant to be, or has a workload, so an answer can be wrong.
-    max_work: as for `Alternatives`.
+    Raises `QueryError` if an operation does not exist. `max_work` is the work budget for further
+    reruns (see `Alternatives`).
+
+    Attributes:
+        traced: The traced operations.
+        stored: The events in which peers stored a copy, by key.
+        dropped: The events in which peers dropped a copy, by key.
+        endings: The actions that end a fault, such as `HEAL`.
+        has_handlers: Whether the peers run a user's code.
+        is_linearizable: Whether the run is checked for consistency, so that an answer can be wrong.
     """
 
     def __init__(self, rerun: Rerun, transactions: Iterable[int], max_work: float = inf) -> None:
@@ -59,7 +67,8 @@ class TracedRun:
         self.endings = endings(rerun)
         self.stored: dict[str, list[CopyStored]] = defaultdict(list)
         self.dropped: dict[str, list[CopyDropped]] = defaultdict(list)
-        # What clients' writes stored, by key and version, by key and value, and by key for creates.
+        # Copies stored by clients' writes: by (key, version), by (key, value), and, for creates
+        # only, by key.
         self.by_version: dict[tuple[str, Version], list[CopyStored]] = defaultdict(list)
         self.by_value: dict[tuple[str, str | None], list[CopyStored]] = defaultdict(list)
         self.created: dict[str, list[CopyStored]] = defaultdict(list)
@@ -69,21 +78,21 @@ class TracedRun:
         self.alternatives = Alternatives(rerun, self.calls, wanted, max_work)
 
     def contradicted_writes(self, started: OperationStarted) -> list[OperationStarted]:
-        """Return the writes that the answer to an operation contradicts."""
+        """Return the writes that an operation's wrong answer contradicts. Empty if it is right."""
         wrong = self.calls.checked_answers(started.key).wrong.get(started.transaction)
         others = wrong.others if wrong else ()
         return [self.operations[one.transaction] for one in others if not one.observes]
 
     @cached_property
     def handlers(self) -> "HandlerTracker":
-        """The calls of users' nodes during the traced operations."""
+        """The recorded handler calls of users' nodes while the traced operations ran."""
         from ringscope.why.nodes.handler_calls import HandlerTracker, operation_ticks
 
         return HandlerTracker(operation_ticks([one.started for one in self.traced], self.timeout))
 
     @cached_property
     def write_handlers(self) -> "HandlerTracker":
-        """The calls of users' nodes for all `contradicted_writes`, from one more run."""
+        """The handler calls during the writes that wrong answers contradict. Costs one rerun."""
         from ringscope.why.nodes.handler_calls import HandlerTracker, operation_ticks
 
         writes = [write for one in self.traced for write in self.contradicted_writes(one.started)]
@@ -94,7 +103,10 @@ class TracedRun:
 
     @cached_property
     def story_handlers(self) -> "HandlerTracker":
-        """All calls of users' nodes that the stories of the operations need, from one more run."""
+        """The handler calls, with variables and lines, before each operation's end.
+
+        A `Story` selects its steps from these calls. Recording them costs one rerun.
+        """
         from ringscope.why.nodes.story import record_story, story_ticks
 
         ends = {one.last_tick for one in self.traced}
@@ -112,11 +124,15 @@ class TracedRun:
                 self.created[event.key].append(event)
 
     def _follow(self) -> None:
-        """Compute the run until all operations are settled; each gets only the ticks of its own."""
+        """Compute the run until the results of all traced operations are final.
+
+        Each operation receives only the ticks from just before its start to its end.
+        """
         rerun, calls = self.rerun, self.calls
         coming = sorted(self.traced, key=lambda one: -one.started.tick)
         pending: list[TracedOperation] = []
-        # Events about messages are expensive, so a tick is added only while an operation runs.
+        # Message events are expensive, so they are recorded only in ticks in which an operation
+        # runs.
         traced = {one.started.tick for one in coming}
         first = max(0, min(traced, default=0) - 1)
         ticks = chain(rerun.spans(first), rerun.ticks(traced=traced, since=first))
@@ -147,12 +163,16 @@ class TracedRun:
 
 
 class TracedOperation:
-    """One operation of `run` up to its end.
+    """The recorded history of one client operation, up to its end.
 
-    copies: by tick, the copies of its key after that tick by peer, from the tick before its start.
-    copies_at_start: those of the peers that ran when it started; a crash in that tick may be first.
-    disks_at_start, listed: of the built-in store after that tick, the copies of crashed peers, and
-    the members that the coordinator listed.
+    Attributes:
+        copies: The copies of the operation's key after each tick, by tick and then by peer. It
+            begins with the tick before the operation's start.
+        copies_at_start: The copies when the operation started, by peer. Peers that crashed earlier
+            in the same tick are left out.
+        disks_at_start: The copies on the disks of crashed peers after the start tick. Only for the
+            built-in store.
+        listed: The coordinator's member list after the start tick. Only for the built-in store.
     """
 
     def __init__(self, run: TracedRun, started: OperationStarted) -> None:
@@ -166,32 +186,33 @@ class TracedOperation:
 
     @property
     def last_tick(self) -> int:
-        """The tick in which it ended, or the last one that is known."""
+        """The tick in which the operation ended, or the last recorded tick if it has not."""
         return self.ended.tick if self.ended else max(self.copies)
 
     @property
     def rounds(self) -> list[Round]:
-        """Its rounds in order."""
+        """The operation's query and write rounds, in order. Empty for users' nodes."""
         return self._rounds.rounds
 
     @cached_property
     def lineage(self) -> "Lineage":
-        """What users' nodes did for it; they have no rounds."""
+        """The handler calls that users' nodes made for this operation."""
         return self.run.handlers.lineage(self.started, self.last_tick)
 
     @cached_property
     def stored(self) -> list[CopyStored]:
-        """All copies of its key that peers had stored by its end."""
+        """The events in which a peer stored the operation's key, up to the operation's end."""
         return self.by_its_end(self.run.stored[self.started.key])
 
     def by_its_end(self, stored: list[CopyStored]) -> list[CopyStored]:
-        """Return those of these copies, in order of time, that were stored by its end."""
+        """Return the events in `stored` up to the operation's end. They must be sorted by tick."""
         return stored[: bisect_right(stored, self.last_tick, key=lambda event: event.tick)]
 
     def writer(self, copy: Copy) -> Writer | None:
-        """Return the operation that wrote `copy`; None if it is not known.
+        """Return the operation that wrote `copy`, or None if it is not known.
 
-        A coordinator that repairs a copy may give it a version of its own.
+        A repair may have given the copy a new version. Then the writer is the latest earlier write
+        of the same value.
         """
         run, key = self.run, self.started.key
         same = self.by_its_end(run.by_version[key, copy.version]) or [
@@ -206,7 +227,7 @@ class TracedOperation:
         return Writer(newest[1], self.run.operations[newest[1]].kind, tick)
 
     def on_tick(self, tick: ComputedTick) -> None:
-        """Process the next tick, from the one before its start to its end."""
+        """Record the next tick. Call this from the tick before the operation's start to its end."""
         self.copies[tick.number] = dict(_copies(tick.cluster, self.started.key))
         if tick.number == self.started.tick:
             before = takewhile(lambda event: event != self.started, tick.events)

@@ -1,4 +1,4 @@
-"""Why a property was violated: what it is about, how that came to be, and the causes it needs."""
+"""Explain the first violation of a property: its root causes, and the steps that led to it."""
 
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
@@ -44,28 +44,34 @@ from ringscope.why.nodes.counterexample import Counterexample, find_counterexamp
 from ringscope.why.operation import outcome_of
 from ringscope.why.traced_operation import TracedRun
 
-#: The properties that the author of a node states.
+#: The properties that a node's author defines: invariants and liveness conditions.
 CLAIMS = ("invariant", "eventually")
-#: Crashes and leaves that are told although none is a root cause.
+#: The most crashes and leaves that are shown when no root cause was found.
 _STOPS = 6
-#: The peer that every other one asks to join.
+#: The peer to which all other peers send their join requests.
 _INTRODUCER = 1
 
 
 class WhyProperty(msgspec.Struct, frozen=True, tag=True):
-    """Query: why was the property with this name violated, the first time?"""
+    """Query: what caused the first violation of the property with this name?"""
 
     name: str
 
     def answer(self, rerun: Rerun) -> Explanation:
-        """Explain it; raises `QueryError` if the run has no such property, or never violates it."""
+        """Explain the first violation of the property.
+
+        Raises `QueryError` if the run has no such property, or never violates it.
+        """
         return ExplainedViolation(rerun, self.name).explanation()
 
 
 class _Subject(NamedTuple):
-    """What a violation is about: the `steps` that led to it, and the facts at their `ends`.
+    """The parts of an explanation that depend on the kind of violation.
 
-    summary: facts that say more than the verdict does, if any.
+    Attributes:
+        steps: The steps that led to the violation.
+        summary: Facts to use in the answer instead of the property's verdict, if any.
+        ends: Facts to use as the final steps, if any.
     """
 
     steps: Sequence[ExplanationStep] = ()
@@ -75,7 +81,10 @@ class _Subject(NamedTuple):
 
 
 class ExplainedViolation:
-    """The first violation of the property `name`, in `tick`; raises `QueryError` without one."""
+    """Finds and explains the first violation of the property `name`.
+
+    `tick` is the tick of that violation. Raises `QueryError` if there is no violation.
+    """
 
     def __init__(self, rerun: Rerun, name: str) -> None:
         known = [one.name for one in properties_of(rerun.scenario)]
@@ -96,7 +105,10 @@ class ExplainedViolation:
 
     @cached_property
     def counterexample(self) -> Counterexample | None:
-        """The values for which the claim of a node's author is false; None if it is no claim."""
+        """The peers and values that falsify the author's invariant or liveness condition.
+
+        None if the violation is of another kind.
+        """
         code, is_invariant = self._rerun.scenario.code, self._name == "invariant"
         if self._verdict.kind not in ("false-claim", "relapse"):
             return None
@@ -112,9 +124,10 @@ class ExplainedViolation:
 
     @cached_property
     def _search(self) -> tuple[Causes, int]:
-        """The causes, and the tick before which the property holds without them.
+        """The causes, and the tick up to which the property holds without them.
 
-        That is the end of the run or, since it may break the property anew, the next fault.
+        The search first tries the whole run. A later fault may violate the property again, so if
+        that finds no root cause, the search looks only at the ticks before the next fault.
         """
         rerun, every = self._rerun, self._incidents.until(self.tick)
         in_force = [one for one in every if one.is_active(self.tick, self.tick)]
@@ -128,20 +141,21 @@ class ExplainedViolation:
         return causes, until
 
     def explanation(self) -> Explanation:
-        """Return the answer to `WhyProperty`."""
+        """Return the full explanation of the violation, as the query `WhyProperty` gives it."""
         roots, verdict = self.causes.roots, self._verdict
         violated = PropertyViolated(
             self.tick, verdict.peers, self._name, verdict.text,
             verdict.kind, verdict.key or "", verdict.claim, verdict.place,
         )  # fmt: skip
         subject = _Subject()
-        with suppress(QueryError):  # the verdict is about peers or copies that are gone
+        with suppress(QueryError):  # The peers or copies in question may be gone.
             subject = self._subject()
-        # Without a root cause, what happened to the peers is still a part of the story.
+        # If there is no root cause, crashes and leaves still help to understand the run.
         so_far = self._incidents.until(self.tick)
         stops = [one for one in so_far if one.kind in ABSENCES and not roots][-_STOPS:]
         steps = in_order(incident_steps(roots), incident_steps(stops, "cause"), subject.steps)
-        # The verdict stands once: as the last step if the answer has something better to say.
+        # State the verdict only once: in the last step if there is a better summary for the answer,
+        # and otherwise in the answer.
         ends = subject.ends or [violated if subject.summary else replace(violated, statement="")]
         steps += [new_step(one, "effect") for one in ends]
         what, *more = subject.summary or [violated]
@@ -185,7 +199,8 @@ class ExplainedViolation:
     def _operation(self) -> _Subject:
         [traced] = TracedRun(self._rerun, [self._transaction]).traced
         if self._verdict.kind == "wrong-answer":
-            # Of two answers in one tick that contradict each other, either may be called wrong.
+            # If two answers in the same tick contradict each other, the monitor and the checker may
+            # blame different ones.
             wrong = traced.run.calls.checked_answers(traced.started.key).wrong
             ends = [number for number, one in wrong.items() if one.call.ended == self.tick]
             if ends and self._transaction not in ends:
@@ -200,7 +215,7 @@ class ExplainedViolation:
         return _Subject(steps, ends=[outcome.summary()], notes=outcome.cures())
 
     def _pair(self) -> tuple[int, int] | None:
-        """Return an observer whose list shows the violation, and the peer it is wrong about."""
+        """Return (observer, member) for a wrong list entry that shows the violation, or None."""
         kind, peers = self._verdict.kind, self._verdict.peers
         if kind == "still-listed" and self._is_outsider(peers[1]):
             return peers[1], peers[0]
@@ -221,7 +236,7 @@ class ExplainedViolation:
         return None
 
     def _is_outsider(self, peer: int) -> bool:
-        """Return whether a peer that is no member is so because it has not joined yet."""
+        """Return whether a peer that is not a member is running, and so has not joined yet."""
         last = self._incidents.last(peer, self.tick, *STARTS, *ABSENCES, "leaving")
         return last is not None and last.kind in STARTS
 
@@ -230,7 +245,7 @@ class ExplainedViolation:
         if lines := lines_of(causes.roots):
             is_end = until >= self._rerun.scenario.ticks
             return [PropertyOtherwise(until - 1, (), lines, self._name, is_end)]
-        # The crash by an exception is no fault, but the violation itself.
+        # A crash from an exception in this tick is the violation itself, not a fault.
         every = [
             one
             for one in disturbances(self._incidents, self.tick)
@@ -243,7 +258,10 @@ class ExplainedViolation:
     def _judge(
         self, spans: Iterable[ComputedTick], incidents: CauseTracker | None = None
     ) -> tuple[PropertyChange | None, Sequence[AnyEvent]]:
-        """Return the first violation, else the last verdict, and the events of its span."""
+        """Check the property over `spans`, and return its first violation with that span's events.
+
+        If there is no violation, return the last verdict (or None) and no events.
+        """
         monitor, needed = new_monitor(self._rerun.scenario, only=self._name)
         dispatcher, last = EventDispatcher(needed), None
         for span in spans:
@@ -257,11 +275,14 @@ class ExplainedViolation:
         return last, ()
 
     def _happens_without(self, until: int, actions: Actions) -> bool:
-        """A property that stays open since a peer or a link does not come back has not been kept.
-        But a fault is needed if without it alone the run ends before the property is violated.
+        """Rerun without `actions`, and return whether the property still fails before `until`.
 
-        One with nothing to check, as when the read is never answered, has not been violated.  Nor
-        is a write lost that the disk of a crashed peer has.
+        A property that is still undecided at the end counts as failed, with these exceptions:
+
+        - There was nothing to check, for example because the read was never answered.
+        - A write is missing, but is still on the disk of a crashed peer.
+        - Only one action was left out, and it neither starts a peer nor ends a fault. Leaving out a
+          restart or a `HEAL` can keep a property undecided for ever, which proves nothing.
         """
         change, _ = self._judge(self._rerun.spans_without(actions, 0, until))
         if change and change.kind == "missing-write" and change.peers:

@@ -1,4 +1,4 @@
-"""Facts about operations of clients, and about the copies of their keys."""
+"""Facts about client operations, and about the copies of their keys."""
 
 from collections.abc import Mapping, Sequence
 from typing import Literal, TypeAlias
@@ -12,9 +12,12 @@ KeyState: TypeAlias = Literal["absent", "exists", "differs"]
 
 
 class ClientAsked(Fact, frozen=True):
-    """An operation began; `request`: its line, if it is one of a workload.
+    """A client sent an operation to a peer.
 
-    round: the first one of the built-in store, sent to `replicas`, of which it needs `quorum`.
+    Attributes:
+        request: The text of the request, if it belongs to a workload.
+        round: The kind of the first round, for the built-in store only. That round is sent to
+            `replicas`, and needs `quorum` replies.
     """
 
     transaction: int
@@ -41,10 +44,12 @@ class ClientAsked(Fact, frozen=True):
 
 
 class ClientGot(Fact, frozen=True):
-    """An operation ended; `got`: its result as it is shown, if that is the point.
+    """A client's operation ended with this `outcome`.
 
-    name: what it is called in an explanation that is about something else.
-    logged: as in `OperationEnded`.
+    Attributes:
+        got: The result as displayed, if it matters for the explanation.
+        name: A label for the operation, used when the explanation is about something else.
+        logged: For a timeout, what a student's C++ logged instead of a valid result.
     """
 
     transaction: int
@@ -72,11 +77,17 @@ class ClientGot(Fact, frozen=True):
 
 
 class WrongResult(Fact, frozen=True):
-    """The result of an operation contradicts those of the `others`, as the checker's `reason` says.
+    """An operation returned a result that contradicts other operations.
 
-    asked, got: the request and the result as they are shown.
-    refusal: what a refusal says of the key.
-    after: the kind of the last write among the `others` that was confirmed before it began.
+    Attributes:
+        asked: The request, as displayed.
+        got: The result, as displayed.
+        refusal: What a refusal of this operation implies about the key, as words to follow "the
+            key".
+        others: The transaction numbers of the contradicted operations.
+        reason: The checker's description of the contradiction.
+        after: The kind of the last write in `others` that was confirmed before this operation
+            began.
     """
 
     transaction: int
@@ -90,7 +101,7 @@ class WrongResult(Fact, frozen=True):
 
     @property
     def deed(self) -> str:
-        """What its peer did."""
+        """What the peer did, as a clause without a subject: `answered “read x” with 'a'`."""
         asked = f"“{self.asked}”"
         if self.outcome == "failure":
             return f"answered that the key {self.refusal}" if self.refusal else f"refused {asked}"
@@ -102,7 +113,7 @@ class WrongResult(Fact, frozen=True):
 
 
 class CoordinatorLost(Fact, frozen=True):
-    """The peer that a client had asked stopped before it answered."""
+    """The peer that received a client's operation crashed or left before it answered."""
 
     transaction: int
 
@@ -122,14 +133,15 @@ class NeverWritten(Fact, frozen=True):
 
     @property
     def caption(self) -> str:
-        """The fact for a story."""
+        """The sentence to use in the caption of a story's scene."""
         return self.text
 
 
 class KeyInTheWay(Fact, frozen=True):
-    """The `state` of a key did not allow an operation.
+    """An operation was refused because of the `state` of its key, for example "absent".
 
-    writer, operation: number and kind of the operation that made it so in this tick; 0: unknown.
+    `writer` and `operation` are the number and the kind of the operation that put the key into that
+    state, in `tick`. `writer` is 0 if that operation is not known.
     """
 
     key: str
@@ -148,7 +160,7 @@ class KeyInTheWay(Fact, frozen=True):
 
     @property
     def caption(self) -> str:
-        """The fact without operation and tick, for a story."""
+        """The sentence for the caption of a story's scene, without operation number and tick."""
         is_deleted = self.writer and self.state == "absent"
         return f"{self._state}{', because a client had deleted it' if is_deleted else ''}."
 
@@ -161,7 +173,7 @@ class KeyInTheWay(Fact, frozen=True):
 
 
 class KeyHolders(Fact, frozen=True):
-    """The running peers that had a value for `key` when an operation began, by that value."""
+    """The running peers that had a value for `key` when an operation began, grouped by value."""
 
     key: str
     transaction: int
@@ -175,7 +187,7 @@ class KeyHolders(Fact, frozen=True):
 
 
 class CopiesChanged(Fact, frozen=True):
-    """Peers stored `value` for `key`, where None is a tombstone, or they dropped their copies."""
+    """Peers stored `value` for `key`, or dropped their copies. A None value is a tombstone."""
 
     key: str
     value: str | None
@@ -191,9 +203,9 @@ class CopiesChanged(Fact, frozen=True):
 
 
 class CopiesNow(Fact, frozen=True):
-    """After this tick the running peers `peers` have the newest copy of `key`, which is `value`.
+    """After this tick, `peers` are the running peers that have the newest copy of `key`.
 
-    lacking: the peers that should have it, too.
+    `value` is the value of that copy. `lacking` lists the peers that should have it but do not.
     """
 
     key: str
@@ -211,7 +223,7 @@ class CopiesNow(Fact, frozen=True):
 
 
 class NoCopySent(Fact, frozen=True):
-    """From tick `since` up to this one, no message about `key` was sent to these peers."""
+    """From tick `since` to `tick`, no message about `key` was sent to these peers."""
 
     key: str
     since: int
@@ -225,7 +237,7 @@ class NoCopySent(Fact, frozen=True):
 
 
 class CopiesRestored(Fact, frozen=True):
-    """From this tick to tick `until`, these peers stored `count` copies by stabilisation."""
+    """From `tick` to `until`, stabilisation gave these peers a total of `count` copies."""
 
     until: int
     count: int

@@ -1,4 +1,4 @@
-"""Facts about users' code: calls of its handlers, its values, and what it waits for."""
+"""Facts about a user's code: its handler calls, its variables, and what it is waiting for."""
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
@@ -28,7 +28,7 @@ _CHANGES: dict[ChangeKind, str] = {
     "stored": "stored '{new}' for key {entry}",
     "dropped": "deleted key {entry}",
 }
-#: After a restart no line of the handler need have made a change: the crash did.
+#: The wording for changes across a restart, which may come from the crash and not from a handler.
 _AFTER_RESTART: dict[ChangeKind, str] = _CHANGES | {
     "changed": "reset {place} from {old} to {new}",
     "deleted": "lost {place} ({it} was {old})",
@@ -48,9 +48,13 @@ _ODDITIES: dict[Oddity, str] = {
 
 
 class StateChange(msgspec.Struct, frozen=True):
-    """A change of the attribute `name`, or of its `entry` such as `[3]`; values are as shown.
+    """A change to one of a node's variables.
 
-    A change of the peer's store has the key as its entry.  A deleted value may be left out.
+    Attributes:
+        name: The name of the variable.
+        entry: The part of the variable that changed, such as `[3]`. For the peer's store, the key.
+        old: The old value, as displayed. It may be omitted for a deletion.
+        new: The new value, as displayed.
     """
 
     how: ChangeKind
@@ -63,7 +67,10 @@ class StateChange(msgspec.Struct, frozen=True):
 def _change_clauses(
     changes: Sequence[StateChange], is_restart: bool, said: LongValues
 ) -> Iterator[str]:
-    """Yield changes as clauses without subject; places that got one long value share a clause."""
+    """Yield a clause without a subject for each change, such as `set term to 3`.
+
+    Changes of the same kind with the same long values share one clause.
+    """
     alike: dict[object, list[StateChange]] = defaultdict(list)
     for one in changes:
         is_long = len(one.old + one.new) >= LONG and one.how != "stored"
@@ -72,16 +79,19 @@ def _change_clauses(
         place = join_words(each.name + each.entry for each in (one, *more))
         form = (_AFTER_RESTART if is_restart else _CHANGES)[one.how]
         form = form if one.old or one.how != "deleted" else "deleted {place}"
-        new = one.new if one.how == "stored" else said.value(one.new)  # a key's value is quoted
+        # A stored value is put in quotes, so it cannot be replaced by "the same".
+        new = one.new if one.how == "stored" else said.value(one.new)
         it = "each" if more else "it"
         yield form.format(place=place, entry=one.entry, old=said.value(one.old), new=new, it=it)
 
 
 class Unusual(msgspec.Struct, frozen=True):
-    """Why a call is a suspect.
+    """The reasons why a handler call is marked as suspicious.
 
-    field: the one of its message that is stale.  place: the entry whose version it lowers.
-    since: always 0; programs of release 0.10 may read it.
+    Attributes:
+        field: The message field whose value is lower than the peer's own variable of that name.
+        place: The dict entry whose version the call lowered.
+        since: Always 0. It is kept for clients of release 0.10.
     """
 
     reasons: tuple[Oddity, ...]
@@ -91,7 +101,7 @@ class Unusual(msgspec.Struct, frozen=True):
 
     @property
     def text(self) -> str:
-        """The reasons in a sentence."""
+        """One sentence that lists the reasons."""
         clauses = (
             _ODDITIES[one].format(field=self.field, place=self.place) for one in self.reasons
         )
@@ -99,9 +109,10 @@ class Unusual(msgspec.Struct, frozen=True):
 
 
 class Sending(msgspec.Struct, frozen=True):
-    """A message of kind `name`, shown as `content`, that a handler sent to `targets`.
+    """A message that a handler sent to the peers `targets`.
 
-    fields: those in `content`, if it has any with names.
+    `name` is its kind, and `content` is the message as displayed. `fields` holds its named fields
+    as (name, displayed value) pairs, if it has any.
     """
 
     name: str
@@ -110,15 +121,16 @@ class Sending(msgspec.Struct, frozen=True):
     fields: Fields = ()
 
     def clause(self, said: LongValues) -> str:
-        """Return the message with its targets."""
+        """Return the message and its receivers in words, such as `vote(term=3) to peer 2`."""
         content = said.call(self.name, self.fields) if self.fields else self.content
         return f"{content} to {peer_set(self.targets)}"
 
 
 class Answering(msgspec.Struct, frozen=True):
-    """A handler ended an operation; `asked` and `got`: its request and result as they are shown.
+    """A handler's answer to a client, which ended an operation.
 
-    logged: as in `OperationEnded`.
+    `asked` and `got` are the request and the result, as displayed. For a timeout, `logged` says
+    what a student's C++ logged instead of a valid result.
     """
 
     transaction: int
@@ -129,7 +141,7 @@ class Answering(msgspec.Struct, frozen=True):
 
     @property
     def clause(self) -> str:
-        """The answer as a clause without subject."""
+        """The answer as a clause without a subject, such as `refused operation 3`."""
         what = f"operation {self.transaction}" + (f" ({self.asked})" if self.asked else "")
         if self.outcome != "success":
             logged = "a fail" if self.logged == "fail" else "no clear result"
@@ -138,10 +150,15 @@ class Answering(msgspec.Struct, frozen=True):
 
 
 class Trigger(msgspec.Struct, frozen=True):
-    """Why `handler` was called: for a `message` from `sender`, else by a client or a timer.
+    """The reason why a handler was called: a message, a client's request, a timer or a restart.
 
-    sent: the tick in which the message was sent, if it came late or twice.
-    name, fields: the kind of the message and its named fields, or the handler and its arguments.
+    Attributes:
+        sender: The peer that sent the message, or 0 if the call was not for a message.
+        message: The message, as displayed.
+        sent: The tick in which the message was sent. Only set if it came late or for a second time.
+        is_copy: Whether the peer had handled the same message before.
+        name: The kind of the message, or else the name of the handler.
+        fields: The named fields of the message, or else the handler's arguments.
     """
 
     handler: str
@@ -155,11 +172,11 @@ class Trigger(msgspec.Struct, frozen=True):
 
     @property
     def clause(self) -> str:
-        """For example `handled vote(term=3) from peer 2`."""
+        """The trigger as a clause without a subject: `handled vote(term=3) from peer 2`."""
         return self.clause_in(LongValues())
 
     def clause_in(self, said: LongValues) -> str:
-        """Return the `clause` for a sentence that goes on to refer to its values."""
+        """Return `clause`, and record its long values in `said` so that they are not repeated."""
         if self.is_restart:
             return f"ran {self.handler} after the restart"
         call = said.call(self.name, self.fields) if self.fields else ""
@@ -170,14 +187,19 @@ class Trigger(msgspec.Struct, frozen=True):
 
 
 class HandlerRan(Fact, frozen=True):
-    """These peers each ran a handler with the same effects.
+    """Each of these peers ran a handler with the same trigger and the same effects.
 
-    changes: after a restart, against the state before the crash.
-    timers, cancelled: the handlers for which it set a timer, and those whose timer it cancelled.
-    kept: own values that it tested, or that differ from its message, as they were before.
-    error: how it crashed; goes_on: that has only ended a thread of a program.
-    is_complete: its variables were watched, so no change is missing.
-    unusual: why it is a suspect, if it is one.
+    Attributes:
+        changes: The changes to variables. After a restart, they are relative to the state before
+            the crash.
+        timers: The handlers for which the call set a timer.
+        cancelled: The handlers whose timers the call cancelled.
+        kept: (name, value before the call) for variables that the call tested, or that differ from
+            the message field of the same name.
+        error: The location and text of the exception that the call raised, if any.
+        is_complete: Whether all variables were compared, so that `changes` is complete.
+        goes_on: Whether the exception ended only one thread of a program, and not the peer.
+        unusual: Why the call is suspicious, if it is.
     """
 
     trigger: Trigger
@@ -220,7 +242,7 @@ class HandlerRan(Fact, frozen=True):
 
 
 class StepsOmitted(Fact, frozen=True):
-    """`count` steps from this tick to tick `until` are not shown."""
+    """A placeholder for `count` steps, from `tick` to `until`, that are not shown."""
 
     count: int
     until: int
@@ -231,7 +253,7 @@ class StepsOmitted(Fact, frozen=True):
 
 
 class TrailEnded(Fact, frozen=True):
-    """An attempt to get `member` listed led to the call for `trigger`."""
+    """The last handler call that was traced in a failed attempt to add `member` to a list."""
 
     member: int
     trigger: Trigger
@@ -244,7 +266,10 @@ class TrailEnded(Fact, frozen=True):
 
 
 class PeerAnswered(Fact, frozen=True):
-    """A peer ended an operation in the call for `trigger`; `helpers`: all that had a part in it."""
+    """A peer ended an operation in a handler call with this `trigger`.
+
+    `helpers` lists all peers that took part in the operation.
+    """
 
     transaction: int
     outcome: Outcome
@@ -259,10 +284,13 @@ class PeerAnswered(Fact, frozen=True):
 
 
 class NoResult(Fact, frozen=True):
-    """No peer had ended an operation by this tick, as `no_answer` says in the words of its host.
+    """No peer had answered an operation by this tick.
 
-    last, trigger: the tick and the reason of the last call for it, which `peers` made, if any.
-    is_over: it timed out in this tick.
+    Attributes:
+        no_answer: The start of the sentence, worded to suit the kind of peer.
+        is_over: Whether the operation timed out in this tick. Otherwise it is still running.
+        last: The tick of the last handler call for the operation, if any. `peers` made that call.
+        trigger: The reason for that last call.
     """
 
     transaction: int
@@ -284,9 +312,10 @@ class NoResult(Fact, frozen=True):
 
 
 class ReplicasLogged(Fact, frozen=True):
-    """For an operation, replicas reported success (`agreed`) or failure (`refused`).
+    """What the replicas logged for an operation: success (`agreed`) or failure (`refused`).
 
-    lacking: those of the latter that had no copy of `key`; silent: the replicas without a report.
+    `lacking` lists the replicas in `refused` that had no copy of `key`. `silent` lists the replicas
+    that logged nothing.
     """
 
     transaction: int
@@ -310,10 +339,13 @@ class ReplicasLogged(Fact, frozen=True):
 
 
 class PeerWaits(Fact, frozen=True):
-    """A peer is stuck after this tick; `timers`: the handlers for which it has one, `tick` too.
+    """A peer is stuck after this tick, waiting for a message or a timer.
 
-    name, since: the kind and the tick of its last message to the peers `awaited`, none of which
-    has sent it anything that it handled since.
+    Attributes:
+        timers: The handlers for which it has a timer set, including `tick` if it has that handler.
+        awaited: The peers from which it has handled nothing since it last sent them a message.
+        name: The kind of that last message.
+        since: The tick in which it sent that message.
     """
 
     timers: Sequence[str]
@@ -338,10 +370,13 @@ class PeerWaits(Fact, frozen=True):
 
 
 class ValuesHeld(Fact, frozen=True):
-    """After this tick these peers have `values` by place, and nothing in the places `missing`.
+    """The values that these peers hold after this tick.
 
-    An element of a set has no value, and a place such as `3 in votes`.
-    at_crash: they had them when they crashed.
+    Attributes:
+        values: The displayed values by variable or entry, such as `role` or `chosen['x']`. An
+            element of a set has a key such as `3 in votes`, and an empty value.
+        missing: The variables or entries that these peers do not have.
+        at_crash: Whether these are the values that the peers held when they crashed.
     """
 
     values: Mapping[str, str]

@@ -1,4 +1,4 @@
-"""The base class of all facts, and the words that several of them share."""
+"""The base class of all facts, and helpers for phrases that several facts share."""
 
 import re
 from collections.abc import Mapping, Sequence
@@ -10,10 +10,10 @@ from ringscope.phrasing import capitalize, join_words, peer_list, verb
 
 #: A sentence names at most this many peers, lines or changes, and counts the others.
 NAMED = 6
-#: Root causes are named up to this number.
+#: A sentence names at most this many root causes.
 _CAUSES = 10
 
-#: By injected line, what a person did with it, as in `crashed peer 3 at tick 40`.
+#: Maps each injected scenario line to what the user did, such as `crashed peer 3 at tick 40`.
 Deeds: TypeAlias = Mapping[str, str]
 NO_DEEDS: Deeds = {}
 
@@ -23,37 +23,44 @@ def _kind(class_name: str) -> str:
 
 
 class Fact(msgspec.Struct, frozen=True, tag_field="kind", tag=_kind):
-    """A statement about a run, which its events can confirm or refute.
+    """A statement about a run that can be checked against the run's events.
 
-    tick: when it happened, or until when it did not; peers: those that it is about.
+    Attributes:
+        tick: When it happened. For something that did not happen, the last tick considered.
+        peers: The peers that the statement is about.
     """
 
     tick: int
     peers: Sequence[int]
 
-    #: Whether it tells of a run without its `deeds`.
+    #: Whether the fact describes a run without the user's actions, so that they follow "Had you
+    #: not".
     undoes: ClassVar[bool] = False
 
     @property
     def text(self) -> str:
-        """The fact in words."""
+        """The fact as text for the user."""
         raise NotImplementedError
 
     @property
     def who(self) -> str:
-        """Its peers as the beginning of a sentence."""
+        """The fact's peers as the subject of a sentence, such as `Peers 1 and 2`."""
         return capitalize(peer_list(self.peers, 2 * NAMED))
 
 
 class Fates(msgspec.Struct, frozen=True):
-    """Messages that did not arrive in time: their number by fate, and the `lines` behind that."""
+    """A summary of messages that did not arrive in time.
+
+    `counts` has their number by delivery outcome, such as "lost". `lines` has the scenario lines of
+    the faults responsible.
+    """
 
     counts: Mapping[str, int]
     lines: Sequence[str]
 
     @property
     def clause(self) -> str:
-        """For example `of 4 messages 3 were lost and 1 was sent too late (AT 40 DROP 0.5)`."""
+        """The summary as a clause, such as `both messages were lost (AT 40 DROP 0.5)`."""
         total = sum(self.counts.values())
         were = {1: "the message was", 2: "both messages were"}
         text = f"{were.get(total, f'all {total} messages were')} {next(iter(self.counts))}"
@@ -64,12 +71,15 @@ class Fates(msgspec.Struct, frozen=True):
 
 
 def in_brackets(lines: Sequence[str]) -> str:
-    """Return ` (AT 1 FAIL 2 and AT 1 FAIL 3)`; nothing if there is no line."""
+    """Return the lines in parentheses, as in ` (AT 1 FAIL 2 and AT 1 FAIL 3)`. Empty if none."""
     return f" ({join_words(lines)})" if lines else ""
 
 
 def because(lines: Sequence[str], deeds: Deeds) -> str:
-    """Return `because of AT 1 FAIL 2`, `because you crashed peer 2 at tick 1`, or both."""
+    """Return a clause that names scenario lines as the cause, such as `because of AT 1 FAIL 2`.
+
+    Lines that the user injected (those in `deeds`) read `because you crashed peer 2 at tick 1`.
+    """
     written, done = written_and_done(lines, deeds)
     return ", and ".join(
         f"{lead} {some}" for lead, some in (("because of", written), ("because you", done)) if some
@@ -77,12 +87,15 @@ def because(lines: Sequence[str], deeds: Deeds) -> str:
 
 
 def written_and_done(lines: Sequence[str], deeds: Deeds) -> tuple[str, str]:
-    """Return the `lines` that nobody injected, and the deeds behind the others."""
+    """Split `lines` into two phrases: the scenario's own lines, and what the user injected.
+
+    `deeds` has the wording for each injected line, such as `crashed peer 2 at tick 1`.
+    """
     written = [one for one in lines if one not in deeds]
     done = [deeds[one] for one in lines if one in deeds]
     return join_words(written, _CAUSES), join_words(done, _CAUSES)
 
 
 def name_copy(value: str | None) -> str:
-    """Return the value of a copy in quotes, or `the tombstone`."""
+    """Return the value of a copy in quotes, or `the tombstone` if it is None."""
     return "the tombstone" if value is None else f"'{value}'"

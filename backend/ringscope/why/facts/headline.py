@@ -1,4 +1,7 @@
-"""The headline of an explanation: its cause, then its effect, each tick and peer at most once."""
+"""Build the headline of an explanation: one sentence of the form "<cause>, so <effect>."
+
+To keep it short, it names each tick and each peer at most once.
+"""
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
@@ -42,7 +45,7 @@ from ringscope.why.facts.verdicts import (
 
 _Fact = TypeVar("_Fact", bound=Fact)
 
-#: Causes that a headline names; it counts the others.
+#: A headline names at most this many causes, and counts the others.
 _NAMED = 3
 _DONE_TO_PEERS = {"returned": "restarted", "leaving": "sent away", "left": "sent away"}
 _VIOLATIONS = {
@@ -54,11 +57,15 @@ _VIOLATIONS = {
 
 
 class Headline(NamedTuple):
-    """What a headline is made of.
+    """The inputs from which `text` builds the one-sentence summary of an explanation.
 
-    said: the facts of the answer, and then of the notes.  roots, steps: those of the steps.
-    injected: the lines that the reader added.  operation: the one that it is about, if any.
-    takes_all: without any one of the roots, the effect does not happen.
+    Attributes:
+        said: The facts of the answer, followed by the facts of the notes.
+        roots: The facts of the steps that are root causes.
+        steps: The facts of all steps.
+        injected: The actions that the user injected, by scenario line.
+        operation: The operation that the explanation is about, if any.
+        takes_all: Whether leaving out any single root cause prevents the effect.
     """
 
     said: Sequence[Fact]
@@ -70,7 +77,7 @@ class Headline(NamedTuple):
 
     @property
     def text(self) -> str:
-        """The sentence; that of the first fact, if that is neither a cause nor an effect."""
+        """The headline. If the first fact describes no effect, this is that fact's own text."""
         first = self.said[0]
         effect = self._effect(first.detail if isinstance(first, OperationBehind) else first)
         if not effect:
@@ -100,7 +107,10 @@ class Headline(NamedTuple):
         return [one for one in self.roots if isinstance(one, PeersChanged)]
 
     def _faults(self) -> str:
-        """Return, for example, `you split the network, and peer 3 crashed (it takes both)`."""
+        """Return the root causes as a clause, or an empty string if there are none.
+
+        For example: `you split the network, and peer 3 crashed (it takes both)`.
+        """
         yours = [one for one in self._incidents if one.line in self.injected]
         others = [one for one in self._incidents if one not in yours]
         changes = [one for one in self._changes if one not in yours]
@@ -116,7 +126,7 @@ class Headline(NamedTuple):
             room -= len(some)
         text = ", and ".join(clauses) + (f", with {pluralize(-room, 'more cause')}" * (room < 0))
         text += " long before" if text and self._find(LongOver) else ""
-        # That a peer's return needs its crash goes without saying.
+        # It is obvious that a peer's restart needs its crash, so "it takes both" is omitted then.
         is_one_peer = len(self._named) == 1 and len(self._changes) == len(self._incidents)
         lines = len({one.line for one in self._incidents})
         if self.takes_all and lines > 1 and not is_one_peer:
@@ -133,7 +143,7 @@ class Headline(NamedTuple):
             yield deed.replace("one message", count(times, "message"))
 
     def _by_peers(self, facts: Sequence[PeersChanged]) -> dict[str, list[PeersChanged]]:
-        """Return, by the name of all peers that it befell, one fact for each kind of change."""
+        """Merge the facts for each kind of change, and group them by the phrase for their peers."""
         found: dict[str, list[PeersChanged]] = {}
         for change in dict.fromkeys((one.change, bool(one.within)) for one in facts):
             alike = [one for one in facts if (one.change, bool(one.within)) == change]
@@ -143,7 +153,7 @@ class Headline(NamedTuple):
         return found
 
     def _name(self, peers: Sequence[int]) -> str:
-        """Return peers as replicas where these are the point, and else by their numbers."""
+        """Return a phrase for `peers`: as replicas of the operation's key, or else by number."""
         asked = self.operation
         if asked and {*peers} <= {*asked.replicas} and not self._find(CoordinatorLost):
             replicas = count(len(asked.replicas), "replica")
@@ -151,7 +161,10 @@ class Headline(NamedTuple):
         return name_peers(peers)
 
     def _other_cause(self) -> str:
-        """Return what an exception, clients or a setting have done to an operation."""
+        """Return a clause for a cause of an operation's outcome that is not a fault, or "".
+
+        Such a cause is an exception, an earlier or missing write, or a timeout that is too short.
+        """
         if not self.operation:
             return ""
         for one in self.steps:
@@ -170,7 +183,7 @@ class Headline(NamedTuple):
 
     @property
     def _named(self) -> set[int]:
-        """The peers that the cause is about."""
+        """The peers that the root causes affect."""
         faults = (one.named for one in self._incidents if isinstance(one, FaultActive))
         return {
             peer for some in (*faults, *(one.peers for one in self._incidents)) for peer in some
@@ -182,7 +195,7 @@ class Headline(NamedTuple):
         return bool(changes) and {*changes} <= {"crashed", "leaving", "left"}
 
     def _peer(self, peer: int) -> str:
-        """Return `it` for the only peer that the cause is about."""
+        """Return `peer N`, or `it` if the cause names only this peer and there is no operation."""
         return "it" if self._named == {peer} and not self.operation else f"peer {peer}"
 
     @property
@@ -190,7 +203,7 @@ class Headline(NamedTuple):
         return f"the {self.operation.kind if self.operation else 'operation'}"
 
     def _effect(self, fact: Fact) -> str:
-        """Return a clause that can follow `so`; empty if `fact` is no effect."""
+        """Return `fact` as a clause that can follow "so", or "" if it describes no effect."""
         match fact:
             case CheckOutgrown(how="removals") if self._are_stops:
                 them = verb(len(self._named), "it", "them")
@@ -223,7 +236,7 @@ class Headline(NamedTuple):
         return f"{self._peer(fact.peers[0])} {lists}, {since} {who} is {state}"
 
     def _detection(self, is_wrong: bool) -> str:
-        """Return the last suspicion or removal of the steps; empty if they have none."""
+        """Return a clause for the last suspicion or removal among the facts, or "" if none."""
         found = [one for one in (*self.steps, *self.said) if isinstance(one, MemberDetected)]
         if not found:
             return ""
@@ -251,7 +264,7 @@ class Headline(NamedTuple):
         return _VIOLATIONS.get(fact.how, f"{fact.name} was violated").format(key=fact.key)
 
     def _outcome(self, fact: Fact) -> str:
-        """Return how an operation ended."""
+        """Return a clause on how the operation ended, or "" if `fact` is not about that."""
         asked = self._asked
         match fact:
             case RoundTally():

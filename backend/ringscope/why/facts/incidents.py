@@ -20,9 +20,13 @@ _VERBS: dict[PeerChange, str] = {
 
 
 class FaultActive(Fact, frozen=True):
-    """The lasting fault of `line` began; `says`: what it does, in the words of its class.
+    """A lasting fault, such as message loss or a partition, began in this tick.
 
-    deed: what somebody does by adding the line, as in `split the network`; named: its peers.
+    Attributes:
+        line: The scenario line of the fault.
+        says: A clause that describes what the fault does.
+        deed: What a user does by adding this line, such as `split the network`.
+        named: The peers that `deed` names.
     """
 
     line: str
@@ -32,7 +36,7 @@ class FaultActive(Fact, frozen=True):
 
     @property
     def clause(self) -> str:
-        """The fact as a part of a sentence."""
+        """The fact as a clause that can be part of a longer sentence."""
         return f"from tick {self.tick} on {self.says} ({self.line})"
 
     @property
@@ -51,14 +55,17 @@ class FaultOver(Fact, frozen=True):
 
 
 class PeersChanged(Fact, frozen=True):
-    """Peers started or stopped, by the action of `line` if there is one.
+    """Peers started, crashed or left.
 
-    handler, error: where their code crashed, and how.
-    lost_disk: they came back without the disk that they had used.
-    replicas_of: the key whose replicas the line was to crash.
-    is_injected: a person added the line while the run played.
-    within: where a crash has cut a step short.
-    is_killed: only their processes ended, so their machines still answer.
+    Attributes:
+        line: The scenario line that caused this, if any.
+        handler: The handler that raised an exception, if that caused the crash.
+        error: The location and text of that exception.
+        lost_disk: Whether the peers restarted without their old disks.
+        replicas_of: The key, if the line crashes the replicas of a key.
+        is_injected: Whether the user added the line during the run.
+        within: For a crash in the middle of a handler, where it happened.
+        is_killed: Whether only the processes ended, so that their machines still respond.
     """
 
     change: PeerChange
@@ -73,20 +80,20 @@ class PeersChanged(Fact, frozen=True):
 
     @property
     def verb(self) -> str:
-        """What they did."""
+        """The verb for the change, in the past tense, such as `crashed` or `came back`."""
         killed = f"{verb(len(self.peers), 'was', 'were')} killed"
         return killed if self.is_killed else _VERBS[self.change]
 
     @property
     def manner(self) -> str:
-        """Words to follow `verb` if they lost their disks, or crashed within a step."""
+        """Words to follow `verb` if the peers lost their disks or crashed inside a handler."""
         if self.within:
             return f" {self.within.clause}" if len(self.peers) == 1 else " within a step"
         return f" without {verb(len(self.peers), 'its disk', 'their disks')}" * self.lost_disk
 
     @property
     def clause(self) -> str:
-        """The fact as a part of a sentence."""
+        """The fact as a clause that can be part of a longer sentence."""
         by = f" ({self.line})" if self.line else ""
         if self.error:
             by = f" in {self.handler} ({self.error})"
@@ -108,9 +115,10 @@ class PeersChanged(Fact, frozen=True):
 
 
 class LineApplied(Fact, frozen=True):
-    """The run has the action of `line`, which is no fault; `is_operation`: it is a client's.
+    """The run contains the action `line`, which began no fault and started or stopped no peer.
 
-    deed: as in `FaultActive`.
+    `is_operation` says whether it is a client operation. `deed` says what a user does by adding
+    this line, in words that follow "you".
     """
 
     line: str
@@ -137,10 +145,14 @@ class NoFaultYet(Fact, frozen=True):
 
 
 class IncidentOrigin(Fact, frozen=True):
-    """What made peers or the network change in this tick.
+    """The origin of the changes to peers or to the network in this tick.
 
-    injected, written, of_test: the lines that a person added while the run played, those of the
-    scenario, and those of the course's test.  Without any, `by` tells what it was.
+    Attributes:
+        injected: The lines responsible that the user added during the run.
+        written: The lines responsible that are written in the scenario.
+        of_test: The lines responsible that the course's test generates.
+        by: `lines` if there are such lines, `code` for an exception in the peers' code, or
+            `settings` if the scenario's settings schedule the change.
     """
 
     injected: Sequence[str]

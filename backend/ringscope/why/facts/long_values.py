@@ -1,29 +1,36 @@
-"""Long values in the sentence about a handler, which often passes on what it was sent."""
+"""Avoid repeating long values in a sentence about a handler, which often forwards its input."""
 
 from typing import TypeAlias
 
 from ringscope.nodes.values import SHOWN_CHARACTERS, shorten
 
-#: A value of so many characters is worth referring to.
+#: A displayed value with at least this many characters is referred to instead of being repeated.
 LONG = 20
 
-#: The names of a message's fields, or of a handler's arguments, with their values as shown.
+#: The fields of a message or the arguments of a handler, as (name, displayed value) pairs.
 Fields: TypeAlias = tuple[tuple[str, str], ...]
 
 
 class LongValues:
-    """Words the values of one sentence, in its order, with `the same log` for a repeated one."""
+    """Formats the values of one sentence, and writes `the same log` for a repeated long value.
+
+    Use a new instance for each sentence, and pass the values in the order in which they appear.
+    """
 
     def __init__(self) -> None:
-        self._known: dict[str, str] = {}  # by field, its last value, if that was long and whole
+        # The last value of each field, if it was long and not truncated.
+        self._known: dict[str, str] = {}
 
     def value(self, shown: str, field: str = "") -> str:
-        """Return a value as it is `shown`, or a reference to an earlier field that has it."""
+        """Return `shown`, or a phrase such as `the same log` if an earlier field had that value."""
         same = next((one for one in (field, *self._known) if self._known.get(one) == shown), None)
         return shown if same is None else "the same" if same == field else f"the same {same}"
 
     def call(self, name: str, fields: Fields) -> str:
-        """Return a message or a call, as in `append(term=3, log=the same)`."""
+        """Format a message or a call, as in `append(term=3, log=the same)`.
+
+        Its long values are remembered, so that later parts of the sentence can refer to them.
+        """
         text = ""
         for field, shown in fields:
             text += f"{', ' if text else ''}{field}={self.value(shown, field)}"

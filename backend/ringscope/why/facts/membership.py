@@ -1,4 +1,8 @@
-"""Facts about member lists; `peers` has the observer, and `member` the peer that it lists."""
+"""Facts about member lists.
+
+The *observer* is the peer that keeps the list, and is usually in `peers`. `member` is the peer that
+the entry is about.
+"""
 
 from collections.abc import Sequence
 from typing import Literal, TypeAlias
@@ -14,13 +18,13 @@ _LIMITS = {"suspect": "T_fail", "remove": "T_cleanup"}
 
 
 def _when_and_where(trigger: str, place: str) -> str:
-    """Return `, when it ran tick, in node.py:7`, which names the function once."""
+    """Return a phrase such as `, when it ran tick, in node.py:7`, naming the handler only once."""
     place = place.removeprefix(f"{trigger.removeprefix('ran ')}, ")
     return (f", when it {trigger}" if trigger else "") + (f", in {place}" if place else "")
 
 
 class LastHeartbeat(Fact, frozen=True):
-    """The last newer heartbeat of `member` reached the observer, by way of the peers `via`."""
+    """The observer received its last new heartbeat of `member`, relayed by the peers `via`."""
 
     member: int
     via: Sequence[int]
@@ -32,7 +36,18 @@ class LastHeartbeat(Fact, frozen=True):
 
 
 class NoHeartbeat(Fact, frozen=True):
-    """Why no newer heartbeat of `member` reached `observer`; `knowing`: the peers that had one."""
+    """The reason why no newer heartbeat of `member` reached `observer`.
+
+    `why` is one of:
+
+    - `hindered`: messages to the observer were late or lost (see `fates`).
+    - `stopped`: the member did not increase its heartbeat.
+    - `unlisted`: the member did not list the observer.
+    - `far`: messages to peers that could have relayed it were late or lost (see `fates`).
+    - `all-shun`, `most-shun`: all or most peers that had one suspected or did not list the
+      observer.
+    - `chance`: the peers `knowing` had one, but happened not to gossip to the observer.
+    """
 
     observer: int
     member: int
@@ -63,7 +78,10 @@ class NoHeartbeat(Fact, frozen=True):
 
 
 class MemberSilent(Fact, frozen=True):
-    """The observer had no news of `member` after tick `since`, because of `lines` if any."""
+    """The observer got no newer heartbeat of `member` after tick `since`.
+
+    `lines` are the scenario lines that caused this, if any.
+    """
 
     member: int
     since: int
@@ -81,8 +99,12 @@ class MemberSilent(Fact, frozen=True):
 class MemberDetected(Fact, frozen=True):
     """The observer suspected or removed `member`.
 
-    since, limit: its last news, and the silence that it allows, if these decided it.
-    trigger, place: what its code was doing, and where; by_goodbye: the member's goodbye arrived.
+    Attributes:
+        since: The tick of the last new heartbeat, if a built-in protocol timed the member out.
+        limit: The most ticks of silence that are allowed, if a timeout decided it.
+        trigger: For a user's code, a clause on what the observer was handling.
+        place: For a user's code, the location of the line that did it.
+        by_goodbye: Whether the member's goodbye message caused the removal.
     """
 
     verb: DetectionVerb
@@ -109,11 +131,14 @@ class MemberDetected(Fact, frozen=True):
 
 
 class DetectionJudged(Fact, frozen=True):
-    """Whether `member` was `down` when it was suspected or removed.
+    """Whether a suspicion or removal of `member` was correct.
 
-    is_cause: that was the reason; back: the tick of its recent return, if it was up.
-    lines: the proven causes, unless another fact names them.
-    stands_alone: no fact before it has said what happened.
+    Attributes:
+        down: The member's crash or leave. None if it was up, so that the observer was wrong.
+        is_cause: Whether that crash or leave caused the suspicion or removal.
+        back: The tick of the member's recent restart, if it was up again.
+        lines: The scenario lines of the proven causes, unless another fact names them.
+        stands_alone: Whether the sentence must name the peers, because no earlier fact does.
     """
 
     verb: DetectionVerb
@@ -140,9 +165,10 @@ class DetectionJudged(Fact, frozen=True):
 
 
 class LastNews(Fact, frozen=True):
-    """The observer last set its `entry` of `member`, or last handled a `message` of that peer.
+    """The last update about `member` that an observer running a user's code received.
 
-    sender: of the message that it was handling; 0: none.
+    The observer either set its list entry for the member to `entry`, or handled a `message` from
+    the member. `sender` is the sender of the message that it was handling, or 0 if there was none.
     """
 
     member: int
@@ -164,7 +190,7 @@ class LastNews(Fact, frozen=True):
 
 
 class NoNews(Fact, frozen=True):
-    """From this tick to tick `until` the observer handled no message of `member`."""
+    """From `tick` to `until`, the observer handled no message from `member`."""
 
     member: int
     until: int
@@ -176,9 +202,10 @@ class NoNews(Fact, frozen=True):
 
 
 class ListChanged(Fact, frozen=True):
-    """The observer added `member` to its list, or removed it; `again`: not for the first time.
+    """The observer added `member` to its member list, or removed it.
 
-    trigger: what its code was doing; place: the line that did it.
+    `again` is true if it had made the same change before. For a user's code, `trigger` says what
+    the observer was handling, and `place` is the location of the line that made the change.
     """
 
     member: int
@@ -195,10 +222,13 @@ class ListChanged(Fact, frozen=True):
 
 
 class ListState(Fact, frozen=True):
-    """After this tick the observer lists `member` or not; `since`: the last change, if any.
+    """Whether the observer lists `member` after this tick, and how that came about.
 
-    undid: the tick of the opposite change before that, if that was the right one.
-    is_up: whether the member runs; started: the tick in which the observer last started.
+    Attributes:
+        is_up: Whether the member is running.
+        since: The tick in which the entry was last added or removed. None if it was never added.
+        undid: If that last change reverted a correct change, the tick of the correct one.
+        started: The tick in which the observer last started.
     """
 
     member: int
@@ -226,7 +256,7 @@ class ListState(Fact, frozen=True):
 
 
 class ListSeen(Fact, frozen=True):
-    """After this tick the observer lists `member`, or does not."""
+    """Whether the observer has `member` in its member list after this tick."""
 
     member: int
     is_listed: bool
@@ -237,7 +267,7 @@ class ListSeen(Fact, frozen=True):
 
 
 class MembersNoticed(Fact, frozen=True):
-    """From this tick to tick `until`, these peers suspected, removed or added one of `members`."""
+    """Between `tick` and `until`, these peers suspected, removed or added some of `members`."""
 
     how: Notice
     members: Sequence[int]

@@ -1,4 +1,4 @@
-"""Facts about single messages: what they carried, their fates, and what they changed."""
+"""Facts about single messages: their content, their delivery, and what they changed."""
 
 from collections.abc import Sequence
 from typing import Literal, TypeAlias
@@ -18,7 +18,7 @@ Reaction: TypeAlias = Literal[
 Stage: TypeAlias = Literal["sent", "arrived", "missing", "in-flight", "too-early", "unhandled"]
 ListUpdate: TypeAlias = Literal["newer", "added", "trusted", "removed"]
 
-#: More members than these are counted instead of named.
+#: A sentence names at most this many members. If there are more, it gives their number.
 _MEMBERS_NAMED = 12
 _CONTENTS = {
     "settle": "a query for its copy of {key}, which operation {number} left contested",
@@ -56,10 +56,15 @@ _REACTIONS: dict[Reaction, str] = {
 
 
 class MessageCarried(Fact, frozen=True):
-    """The `message` with this id, of kind `name`, was sent to `target`.
+    """A peer sent a message to `target`. This fact describes its content.
 
-    content: a protocol's or a node's own words for it; trigger: what the sender's code was doing.
-    Otherwise it is one of the store, with this `purpose` if that is not its name.
+    Attributes:
+        message: The id of the message.
+        name: The kind of the message.
+        content: A description from the membership protocol or a user's node. Empty for a message of
+            the built-in store, which the fields from `purpose` on describe.
+        trigger: For a user's code, a clause on what the sender was handling.
+        purpose: What a message of the store is for, if `name` does not say it.
     """
 
     message: str
@@ -89,7 +94,7 @@ class MessageCarried(Fact, frozen=True):
 
 
 class MessageMoved(Fact, frozen=True):
-    """The `message` with this id was sent, arrived, or had done neither by this tick."""
+    """The message with the id `message` reached this `stage` of its delivery, such as "sent"."""
 
     message: str
     stage: Stage
@@ -107,7 +112,10 @@ class MessageMoved(Fact, frozen=True):
 
 
 class MessageHindered(Fact, frozen=True):
-    """The `message` with this id had this `fate`, because of `faults`."""
+    """The message with the id `message` was lost or delayed because of `faults`.
+
+    `fate` is its delivery outcome in words, such as "cut off".
+    """
 
     message: str
     fate: str
@@ -120,7 +128,10 @@ class MessageHindered(Fact, frozen=True):
 
 
 class TargetDown(Fact, frozen=True):
-    """The target of `message` was `down`; `was_waiting`: it went down while that waited there."""
+    """The receiver of a message was down. `down` describes its crash or leave.
+
+    `was_waiting` is true if the receiver went down while the message was waiting in its queue.
+    """
 
     message: str
     down: PeersChanged
@@ -133,7 +144,10 @@ class TargetDown(Fact, frozen=True):
 
 
 class TargetReacted(Fact, frozen=True):
-    """How the built-in store reacted to `message`; `other`: a third peer, or a term."""
+    """How a peer with a built-in protocol reacted to a message.
+
+    `other` is the third peer or the term that the reaction mentions, or else 0.
+    """
 
     message: str
     how: Reaction
@@ -145,7 +159,7 @@ class TargetReacted(Fact, frozen=True):
 
 
 class ListUpdated(Fact, frozen=True):
-    """A message changed what its target knew of `members`."""
+    """A message changed the entries for `members` in its receiver's member list."""
 
     how: ListUpdate
     members: Sequence[int]
@@ -175,11 +189,15 @@ class ReplyDecided(Fact, frozen=True):
 
 
 class MessagesMissed(Fact, frozen=True):
-    """`count` messages from `sources` to these peers reached no handler by tick `until`.
+    """`count` messages from `sources` to these peers were not handled by tick `until`.
 
-    names: their kinds; lines: the faults behind their `fate`.
-    down: for the fate `down`, how and when their receivers had stopped.
-    transaction: the other operation that they belong to, if any; meanwhile: they belong to none.
+    Attributes:
+        names: The kinds of the messages.
+        fate: Their delivery outcome in words, or "down" if the receivers were not running.
+        lines: The scenario lines of the faults responsible.
+        down: For "down", how and in which tick the receivers stopped. None if they had not started.
+        transaction: The operation that they belong to, if it is not the operation being explained.
+        meanwhile: Whether they were merely sent while the explained operation was running.
     """
 
     sources: Sequence[int]

@@ -1,4 +1,4 @@
-"""Facts about other runs: the same one without some `lines`, or with one thing changed."""
+"""Facts about what would have happened without some scenario `lines`, or with one change."""
 
 from collections.abc import Sequence
 
@@ -6,7 +6,7 @@ from ringscope.events import Outcome
 from ringscope.phrasing import OUTCOME_WORDS, join_words, pluralize, verb
 from ringscope.why.facts.fact import NAMED, NO_DEEDS, Deeds, Fact, written_and_done
 
-#: Doubtful causes that are named.
+#: A sentence names at most this many doubtful causes.
 _FEW = 4
 
 
@@ -19,10 +19,12 @@ def _without(lines: Sequence[str], deeds: Deeds) -> str:
 
 
 class OperationOtherwise(Fact, frozen=True):
-    """Without `lines` the operation has this `outcome` in this tick.
+    """Without the scenario `lines`, the operation would have ended in `tick` with `outcome`.
 
-    got: its result as it is shown, if that is the point; is_right: it is known to be no wrong one.
-    took: its ticks, if they are the point.
+    Attributes:
+        got: Its result in that run, as displayed. Only set if the actual result was wrong.
+        is_right: Whether the result in that run is known to be correct.
+        took: Its duration in that run, in ticks. Only set if the actual operation was slow.
     """
 
     lines: Sequence[str]
@@ -46,7 +48,10 @@ class OperationOtherwise(Fact, frozen=True):
 
 
 class OperationsUnchanged(Fact, frozen=True):
-    """Without `lines`, all operations before this tick end as they do but for the `others`."""
+    """Without the scenario `lines`, only the operations `others` would have had another outcome.
+
+    This covers the operations that had ended by `tick`.
+    """
 
     lines: Sequence[str]
     others: Sequence[int]
@@ -62,7 +67,10 @@ class OperationsUnchanged(Fact, frozen=True):
 
 
 class PropertyOtherwise(Fact, frozen=True):
-    """Without `lines` the property `name` is not violated up to this tick, or the end."""
+    """Without the scenario `lines`, the property `name` is not violated up to `tick`.
+
+    `is_end` is true if `tick` is the last tick of the run.
+    """
 
     lines: Sequence[str]
     name: str
@@ -79,7 +87,7 @@ class PropertyOtherwise(Fact, frozen=True):
 
 
 class ViolatedAnyway(Fact, frozen=True):
-    """Without `lines`, which are all faults so far, the property `name` does not hold either."""
+    """The property `name` does not hold even without `lines`, which are all faults so far."""
 
     lines: Sequence[str]
     name: str
@@ -90,7 +98,7 @@ class ViolatedAnyway(Fact, frozen=True):
 
 
 class ListOtherwise(Fact, frozen=True):
-    """Without `lines` the observer lists `member` after this tick, or does not."""
+    """Whether the observer would list `member` after this tick without the scenario `lines`."""
 
     member: int
     is_listed: bool
@@ -106,7 +114,7 @@ class ListOtherwise(Fact, frozen=True):
 
 
 class CheckOtherwise(Fact, frozen=True):
-    """Without `lines` the `check` passes."""
+    """Without the scenario `lines`, the grading check would have passed."""
 
     lines: Sequence[str]
     check: str
@@ -120,10 +128,11 @@ class CheckOtherwise(Fact, frozen=True):
 
 
 class MaybeLuck(Fact, frozen=True):
-    """It ends better without any one of `lines`, but maybe only since chance falls otherwise.
+    """Leaving out any one of `lines` gives a better result, but perhaps only by coincidence.
 
-    It is the operation `transaction`, the property `name`, or else a detection: then its peers
-    are the observer and the member.
+    The result is that of the operation `transaction`, or of the property `name`. If neither is set,
+    it is a suspicion or removal, and `peers` holds the observer and the member. `has_roots` says
+    whether there are also proven root causes.
     """
 
     lines: Sequence[str]
@@ -140,7 +149,7 @@ class MaybeLuck(Fact, frozen=True):
 
 
 class WithMoreTime(Fact, frozen=True):
-    """With the `longer` timeout the operation gets an answer after `took` ticks."""
+    """With the timeout `longer` instead of `timeout`, the operation is answered in `took` ticks."""
 
     transaction: int
     timeout: int
@@ -156,7 +165,10 @@ class WithMoreTime(Fact, frozen=True):
 
 
 class WithDisks(Fact, frozen=True):
-    """If the restarts of `lines` keep their disks, the operation has `outcome` in this tick."""
+    """If the restarts in `lines` kept their disks, the operation would end with `outcome`.
+
+    `tick` is the tick in which it would end.
+    """
 
     lines: Sequence[str]
     transaction: int
@@ -169,7 +181,7 @@ class WithDisks(Fact, frozen=True):
 
 
 class StillInForce(Fact, frozen=True):
-    """Of the root causes, only those of `lines` lasted until the operation."""
+    """Only the root causes in `lines` were still active while the operation ran."""
 
     lines: Sequence[str]
     transaction: int
@@ -181,7 +193,7 @@ class StillInForce(Fact, frozen=True):
 
 
 class LongOver(Fact, frozen=True):
-    """What `lines` did was over from this tick on, long before the operation."""
+    """The root causes in `lines` had all ended by `tick`, long before the operation started."""
 
     lines: Sequence[str]
 
@@ -194,7 +206,7 @@ class LongOver(Fact, frozen=True):
 
 
 class CauseUnknown(Fact, frozen=True):
-    """The run has more than `most` actions, which are too many to leave out in turn."""
+    """The cause is not known, because the run has more than `most` actions to search through."""
 
     most: int
 
@@ -205,7 +217,7 @@ class CauseUnknown(Fact, frozen=True):
 
 
 class FailsAnyway(Fact, frozen=True):
-    """The `check` also fails without `lines`, which are all written and injected ones."""
+    """The grading check fails even without `lines`, which are all written and injected actions."""
 
     lines: Sequence[str]
     check: str

@@ -1,4 +1,4 @@
-"""Facts about ordinary programs: what they print, and what their virtual system sees."""
+"""Facts about ordinary programs: what they print, and what their virtual system observes."""
 
 from collections.abc import Sequence
 
@@ -7,7 +7,7 @@ from ringscope.why.facts.fact import Fact
 
 
 class PeerPrinted(Fact, frozen=True):
-    """A peer printed these `lines` in this tick, and `more`."""
+    """A peer printed these `lines` in this tick. `more` counts further lines that are not shown."""
 
     lines: Sequence[str]
     more: int = 0
@@ -21,7 +21,10 @@ class PeerPrinted(Fact, frozen=True):
 
 
 class SystemObserved(Fact, frozen=True):
-    """The virtual system of these peers has said `sentence`, for the first time in this tick."""
+    """The virtual system that runs a peer's program observed something worth reporting.
+
+    `sentence` describes the observation, and `tick` is when it was first made.
+    """
 
     sentence: str
 

@@ -1,4 +1,4 @@
-"""Facts about the rounds of the built-in store, and about writes that went missing in it."""
+"""Facts about the rounds of the built-in store, and about writes that it missed or lost."""
 
 from collections.abc import Sequence
 from typing import Literal, TypeAlias
@@ -24,7 +24,7 @@ REJECTIONS: dict[Rejection, str] = {
 
 
 class RoundBegan(Fact, frozen=True):
-    """The coordinator began a further round with `replicas`, for this `reason`."""
+    """The coordinator began another round of an operation with `replicas`, for this `reason`."""
 
     transaction: int
     round: RoundKind
@@ -52,12 +52,12 @@ class RoundBegan(Fact, frozen=True):
 
 
 def show_copy(has_copy: bool, value: str | None) -> str:
-    """Return the value of a copy, `deleted`, or `no copy`."""
+    """Return the value of a copy, `deleted` for a tombstone, or `no copy`."""
     return "no copy" if not has_copy else "deleted" if value is None else value
 
 
 class ReplicasReplied(Fact, frozen=True):
-    """Replicas replied to a query with their copy of `key`, or confirmed a new one."""
+    """Replicas replied to a query with their copy of `key`, or confirmed a written copy."""
 
     transaction: int
     key: str
@@ -73,7 +73,10 @@ class ReplicasReplied(Fact, frozen=True):
 
 
 class ReplicasDown(Fact, frozen=True):
-    """The coordinator asked `replicas` that were down; `went_later`: some only after the start."""
+    """The coordinator got no reply from `replicas`, because they were down.
+
+    `went_later` is true if any of them went down after the operation had started.
+    """
 
     transaction: int
     replicas: Sequence[int]
@@ -93,7 +96,7 @@ class ReplicasDown(Fact, frozen=True):
 
 
 class RoundHindered(Fact, frozen=True):
-    """Messages between the coordinator and `replicas` came late or never."""
+    """Messages between the coordinator and `replicas` arrived late (`is_late`) or not at all."""
 
     transaction: int
     replicas: Sequence[int]
@@ -116,8 +119,11 @@ class RoundHindered(Fact, frozen=True):
 class NoReplyReason(msgspec.Struct, frozen=True):
     """Why a replica did not reply to a request that it had received.
 
-    named: the replicas by its own list, or the peers that it waited for.
-    writer: the operation that had a lease on the key; asked: the replicas by the request.
+    Attributes:
+        named: For `not-replica`, the key's replicas according to this replica's own member list.
+            For `hand-over` and `outage`, the peers that it was waiting for.
+        writer: For `lease`, the operation that held the lease on the key.
+        asked: For `not-replica`, the key's replicas according to the request.
     """
 
     why: Literal[
@@ -129,7 +135,7 @@ class NoReplyReason(msgspec.Struct, frozen=True):
 
 
 def describe_no_replies(reasons: Sequence[NoReplyReason]) -> str:
-    """Return different reasons as one clause."""
+    """Combine the reasons why replicas did not reply into one clause, without duplicates."""
     clauses = [*dict.fromkeys(filter(None, map(_no_reply_clause, reasons)))]
     # The last reason names the peers that were the slowest to hand over.
     if waits := [one.named for one in reasons if one.why == "hand-over"]:
@@ -152,7 +158,7 @@ def _no_reply_clause(reason: NoReplyReason) -> str:
 
 
 class ReplicasSilent(Fact, frozen=True):
-    """Replicas received a request and sent no reply; `at_first`: they replied later."""
+    """Replicas received a request but did not reply. If `at_first` is true, they replied later."""
 
     transaction: int
     reasons: Sequence[NoReplyReason]
@@ -165,7 +171,10 @@ class ReplicasSilent(Fact, frozen=True):
 
 
 class RepliesUseless(Fact, frozen=True):
-    """Replicas replied, but that did not count; `writer`: the operation of the newer copy."""
+    """Replicas replied, but their replies did not count towards the quorum.
+
+    If they kept a newer copy, `writer` is the operation that wrote it. Otherwise it is 0.
+    """
 
     transaction: int
     why: Rejection | Literal["disagreement"]
@@ -180,11 +189,13 @@ class RepliesUseless(Fact, frozen=True):
 
 
 class RoundTally(Fact, frozen=True):
-    """Of the replicas `peers` of the last round, those in `replied` counted.
+    """How many replicas replied in the last round of an operation, compared with its quorum.
 
-    outcome: of the operation, in this tick; None: it still runs.
-    same: for a successful query, how many had the same copy.
-    has_discarded: further replies arrived, which did not count.
+    Attributes:
+        replied: The replicas whose replies counted. `peers` holds all replicas of the round.
+        outcome: How the operation ended in `tick`, or None if it is still running.
+        same: For a successful query round, how many replicas replied with the same copy.
+        has_discarded: Whether other replies arrived that did not count.
     """
 
     transaction: int
@@ -204,7 +215,7 @@ class RoundTally(Fact, frozen=True):
             in_time = " so far"
         elif replied < min(self.quorum, replicas):
             some, in_time = f"only {some}" if replied else some, " in time"
-            if self.outcome == "success":  # the coordinator did not wait, so nobody was late
+            if self.outcome == "success":  # The coordinator did not wait, so no replica was late.
                 in_time = " by then"
         did = {
             "query": "replied",
@@ -222,9 +233,10 @@ class RoundTally(Fact, frozen=True):
         clause, when = self._clause, f"at tick {self.tick}"
         if self.outcome is None:
             return f"It is still running: {clause}."
-        if self.outcome == "failure":  # only a buggy store does that
+        if self.outcome == "failure":  # Only a buggy store fails without a quorum.
             return f"It had no quorum by tick {self.tick}: {clause}. Yet it counts as failed."
-        if self.outcome == "success" and len(self.replied) < self.quorum:  # a buggy store, too
+        # Only a buggy store succeeds without a quorum.
+        if self.outcome == "success" and len(self.replied) < self.quorum:
             return f"It had no quorum by tick {self.tick}: {clause}. Yet it counts as a success."
         if self.same:
             same = _share(self.same, len(self.peers))
@@ -242,9 +254,9 @@ def _share(replicas: int, of: int) -> str:
 
 
 class RefusalDecided(Fact, frozen=True):
-    """An operation failed, since by a quorum of replies `key` had this `state`.
+    """An operation failed because a quorum of replies showed that `key` was in this `state`.
 
-    writer: the operation that made it so; 0: none, or an unknown one.
+    `writer` is the operation that put the key into that state, or 0 if none is known.
     """
 
     transaction: int
@@ -264,7 +276,11 @@ class RefusalDecided(Fact, frozen=True):
 
 
 class NoTimeLeft(Fact, frozen=True):
-    """The last round began after `took` ticks, too late for replies; `is_first_write`: or again."""
+    """An operation timed out because its last round began too late, after `took` ticks.
+
+    `is_first_write` is true if that round was a write round that followed a query round. Otherwise
+    it was a repeated round.
+    """
 
     transaction: int
     took: int
@@ -279,7 +295,7 @@ class NoTimeLeft(Fact, frozen=True):
 
 
 class OperationSlow(Fact, frozen=True):
-    """An operation `took` more ticks than the `usual` ones."""
+    """An operation needed `took` ticks, which is more than the `usual` number."""
 
     transaction: int
     took: int
@@ -291,7 +307,10 @@ class OperationSlow(Fact, frozen=True):
 
 
 class WriteState(Fact, frozen=True):
-    """What became of a write without success by its end; `peers` stored it."""
+    """Whether a write that did not succeed can still take effect, as of the tick it ended.
+
+    `peers` are the peers that stored it.
+    """
 
     transaction: int
     state: Literal["unsent", "stored", "replaced", "in-flight", "unstored"]
@@ -309,7 +328,11 @@ class WriteState(Fact, frozen=True):
 
 
 class ReplicasEmpty(Fact, frozen=True):
-    """Replicas had no copy of `key`, which `holders` had; `started`: their memory was new then."""
+    """Replicas had no copy of `key`, although it had been written.
+
+    `holders` are the peers that did have a value. `started` is the tick in which the replicas
+    started with empty memory, if that was after the key was first stored.
+    """
 
     key: str
     holders: tuple[int, ...]
@@ -326,9 +349,10 @@ class ReplicasEmpty(Fact, frozen=True):
 
 
 class StoreWaits(Fact, frozen=True):
-    """The store waits for these peers, in the words of `history.waits`.
+    """The store does not answer because it is waiting for these peers.
 
-    goes_on: the tick in which it goes on by itself; None: it does not.
+    `statement` describes the wait, and `advice` says how to end it. `goes_on` is the tick in which
+    the store stops waiting by itself, or None if it never does.
     """
 
     statement: str
@@ -341,7 +365,11 @@ class StoreWaits(Fact, frozen=True):
 
 
 class WriteStored(Fact, frozen=True):
-    """Peers stored the write of an operation; `quorums`: of it and of a read, if they are small."""
+    """Peers stored the value that an operation wrote.
+
+    `quorums` holds the quorum sizes of that write and of the later operation, but only if they are
+    too small to be sure to overlap.
+    """
 
     transaction: int
     key: str
@@ -358,9 +386,10 @@ class WriteStored(Fact, frozen=True):
 
 
 class WriteMissed(Fact, frozen=True):
-    """The write `transaction`, sent in this tick, was not stored at these peers by tick `until`.
+    """These peers had not stored the write of operation `transaction` by tick `until`.
 
-    replicas: those to which its `coordinator` sent it.
+    `tick` is the tick in which the write was sent. If it was not sent to these peers at all,
+    `replicas` are the peers to which `coordinator` did send it.
     """
 
     transaction: int
@@ -387,7 +416,10 @@ class WriteMissed(Fact, frozen=True):
 
 
 class WriteLost(Fact, frozen=True):
-    """Peers lost their copy `value` of `key`; `by`: the value that replaced it."""
+    """Peers lost their copy of `key`, which had this `value`.
+
+    If a copy with a `higher` or `lower` version replaced it, `by` is the value of that copy.
+    """
 
     key: str
     value: str | None
@@ -406,7 +438,10 @@ class WriteLost(Fact, frozen=True):
 
 
 class HoldersUnlisted(Fact, frozen=True):
-    """A coordinator listed none of the `holders` of `value`; `down`: those that had crashed."""
+    """The coordinator's member list had none of the `holders`, the peers that had `value`.
+
+    `down` lists the holders that had crashed and had the value only on their disks.
+    """
 
     key: str
     value: str | None
@@ -425,7 +460,11 @@ class HoldersUnlisted(Fact, frozen=True):
 
 
 class CopyObtained(Fact, frozen=True):
-    """Peers stored `value`, for the `cause` of `CopyStored`: from peer `source`, or `writer`."""
+    """Peers got `value` for `key` by a write, a repair or stabilisation, or from their disks.
+
+    `source` is the peer that they copied it from, and `writer` is the operation that wrote it. Each
+    is 0 if it does not apply or is not known.
+    """
 
     key: str
     value: str | None
@@ -447,12 +486,12 @@ class CopyObtained(Fact, frozen=True):
 
 
 class CopyRepaired(Fact, frozen=True):
-    """A peer sent the old `value` of `key` to its replicas again, with a new version.
+    """A peer repaired `key`: it sent the old `value` to the replicas again, with a new version.
 
     Attributes:
-        repairer: The operation that needed the repair; None if a replica began it by itself.
-        promised_to: The write whose promise the new version overrides; None if it is not known.
-        promised_outcome: How that write had ended by then; None if it had not.
+        repairer: The operation that needed the repair, or None if a replica began it by itself.
+        promised_to: The write whose promise the new version overrides, or None if it is not known.
+        promised_outcome: How that write had ended by then, or None if it had not ended.
     """
 
     key: str
@@ -480,7 +519,7 @@ class CopyRepaired(Fact, frozen=True):
 
 
 class DecidedEarly(Fact, frozen=True):
-    """The coordinator decided with fewer replies than a quorum; only a buggy store does that."""
+    """The coordinator decided with fewer replies than a quorum. Only a buggy store does that."""
 
     transaction: int
     replies: int

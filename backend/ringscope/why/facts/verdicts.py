@@ -1,4 +1,4 @@
-"""Facts about properties and the course's checks, whose words come from those who judge them."""
+"""Facts about verdicts on properties and grading checks. They mostly quote the checker's text."""
 
 from collections.abc import Sequence
 from typing import Literal, TypeAlias
@@ -22,14 +22,19 @@ OutcomeFact: TypeAlias = (
     | RoundTally
 )
 
-#: All that is known of a failed check whose mechanism was not found.
+#: The fallback clause for a failed check when we did not find out how it came to fail.
 OTHER_LINES = "the log has other lines than the test counts on"
 
 
 class PropertyViolated(Fact, frozen=True):
-    """The property `name` was violated; `statement`: the verdict, unless another fact has it.
+    """The property `name` was violated.
 
-    how, key, claim, place: `kind` and the other fields of that verdict.
+    Attributes:
+        statement: The text of the verdict. Empty if another fact already states it.
+        how: The kind of violation, such as "lost-write".
+        key: The key that shows the violation, if any.
+        claim: The text of the author's invariant or liveness condition that is false, if any.
+        place: The `file:line` of the exception, if there was one.
     """
 
     name: str
@@ -45,10 +50,12 @@ class PropertyViolated(Fact, frozen=True):
 
 
 class CheckJudged(Fact, frozen=True):
-    """The grader's `reason` for its verdict on `check`; `lost`: the points that this cost.
+    """The grader's `reason` for its verdict on a check.
 
-    `needed`: the kind of the operation that had to succeed and did not, if that says it all.
-    `has_to_fail`: that operation succeeded, but had to fail.
+    Attributes:
+        lost: The points that were lost.
+        needed: The kind of operation, such as "read", if its wrong outcome explains the verdict.
+        has_to_fail: Whether that operation succeeded but had to fail, instead of the reverse.
     """
 
     check: str
@@ -67,7 +74,10 @@ class CheckJudged(Fact, frozen=True):
 
 
 class OperationBehind(Fact, frozen=True):
-    """A check counts the operation `transaction`, shown as `asked`; `detail`: how that ended."""
+    """The client operation that a failed grading check is about.
+
+    `asked` is its request as displayed, and `detail` is the fact that explains its outcome.
+    """
 
     transaction: int
     asked: str
@@ -80,7 +90,7 @@ class OperationBehind(Fact, frozen=True):
 
 
 class LogLine(Fact, frozen=True):
-    """Line `number` of dbg.log, which the grader has read."""
+    """A line of dbg.log that the grader used as evidence, with its line `number`."""
 
     number: int
     content: str
@@ -91,12 +101,15 @@ class LogLine(Fact, frozen=True):
 
 
 class CheckOutgrown(Fact, frozen=True):
-    """The `properties` that a check is about hold so far; it fails only because of `lines`.
+    """A check failed only because `lines` create a situation that the test does not expect.
 
-    how: what the test did not reckon with: other `joins` or `removals`; a `quorum` for an
-    `operation` that is to fail, where `peers` are the replicas that it has only because of `lines`;
-    or another `count` of replicas that logged it, which are `peers`, than the `usual` one.
-    Empty: something else in the log.
+    The protocol behaved correctly, since the `properties` hold so far. `how` says what was
+    unexpected:
+
+    - `joins`, `removals`: the peers logged other joins or removals.
+    - `quorum`: an `operation` that should fail still had a quorum. `peers` are its new replicas.
+    - `count`: the replicas `peers` logged the `operation`, but the test expects `usual` of them.
+    - empty: something else in the log.
     """
 
     check: str
@@ -108,7 +121,7 @@ class CheckOutgrown(Fact, frozen=True):
 
     @property
     def clause(self) -> str:
-        """What the test did not reckon with."""
+        """A clause that says what the test did not expect."""
         if self.how == "quorum":
             new = f"{peer_list(self.peers)} took over the key, and " if self.peers else ""
             return f"{new}the {self.operation} that the test needs to fail still had a quorum"
@@ -125,7 +138,7 @@ class CheckOutgrown(Fact, frozen=True):
 
 
 class DefectFound(Fact, frozen=True):
-    """What the grader makes of the lost points of `check`: a defect's `title`, and its `advice`."""
+    """A defect in the peers' code that the grader blames for a failed check, with `advice`."""
 
     check: str
     title: str

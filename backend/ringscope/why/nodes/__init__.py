@@ -1,4 +1,9 @@
-"""What only users' code has to explain: the calls of its handlers, and its claims."""
+"""Explain runs whose peers execute a user's code: a Python node, C++ or an ordinary program.
+
+The protocol is unknown here, so explanations consist of recorded handler calls. Start with
+`handler_calls`, whose `HandlerTracker` records them. `suspects` ranks the calls, and `story`
+selects the ones to show. `counterexample` finds the values that make an invariant false.
+"""
 
 from ringscope.scenario import Scenario
 

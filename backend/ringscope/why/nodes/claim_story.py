@@ -1,4 +1,4 @@
-"""The story of a false claim of a node's author, or of an exception in its code."""
+"""Build the steps for a false invariant or liveness condition, or for an exception in a node."""
 
 from collections.abc import Collection, Iterator
 
@@ -15,9 +15,10 @@ from ringscope.why.nodes.story import Story, behind, record_story, story_ticks
 from ringscope.why.nodes.suspects import stem
 from ringscope.why.nodes.waiting import waiting_step
 
-#: Changes of each peer's values that count as symptoms, and all symptoms that get a step.
+#: A *symptom* is a call that changed a value which the false condition reads. These are the most
+#: changes per peer that count as symptoms, and the most symptoms that get a step.
 _CHANGES, _SYMPTOMS = 3, 4
-#: Calls before an exception, stuck peers, and fates of missing messages that get a step.
+#: The most steps for calls before an exception, for stuck peers, and for missing messages.
 _BEFORE, _STUCK, _MISSING = 3, 2, 2
 
 
@@ -28,7 +29,11 @@ def claim_steps(
     incidents: CauseTracker,
     is_stuck: bool,
 ) -> list[ExplanationStep]:
-    """Return how the values of a counterexample came about; is_stuck: they should have changed."""
+    """Return the steps that show how the values of a counterexample came about.
+
+    Set `is_stuck` if the problem is that the values did not change, as for a liveness condition.
+    Steps on what the peers are waiting for are then added.
+    """
     ticks = story_ticks(rerun, found.tick)
     handlers = record_story(rerun, ticks, found.peers[:_SYMPTOMS])
     calls, symptoms = handlers.calls(ticks.start, found.tick), [*_symptoms(handlers, found)]
@@ -48,7 +53,7 @@ def claim_steps(
 
 
 def _symptoms(handlers: HandlerTracker, found: Counterexample) -> Iterator[HandlerCall]:
-    """Yield the calls that last changed what the claim reads, the latest first."""
+    """Yield the calls that last changed the values which the condition reads, latest first."""
     for change in reversed(found.last_changes(_CHANGES)):
         names = {*map(stem, change.places())}
         calls = [one for one in handlers.calls(change.tick, change.tick) if one.peer == change.peer]
@@ -59,7 +64,10 @@ def _symptoms(handlers: HandlerTracker, found: Counterexample) -> Iterator[Handl
 
 
 def error_steps(rerun: Rerun, peer: int, tick: int) -> list[ExplanationStep]:
-    """Return the call in which `peer` crashed in `tick`, and the calls that led to it."""
+    """Return steps for the call in which `peer` raised an exception, and those that led to it.
+
+    The list is empty if no call of `peer` failed in `tick`.
+    """
     ticks, scenario = story_ticks(rerun, tick), rerun.scenario
     handlers = record_story(rerun, ticks, [peer])
     calls = handlers.calls(ticks.start, tick)

@@ -1,4 +1,7 @@
-"""What the lines of a node's code mention, read from its bytecode, as it may have no file."""
+"""Find the names that each line of a node's code uses.
+
+This reads the bytecode, because the code may have no source file.
+"""
 
 import dis
 from collections import defaultdict
@@ -14,7 +17,7 @@ _WRITES = ("STORE_ATTR", "DELETE_ATTR", "STORE_SUBSCR", "DELETE_SUBSCR", "STORE_
 
 
 class CodeLine(NamedTuple):
-    """A line of the author's code that has run; `file`: as messages name it."""
+    """A line of the user's code that was executed. `file` is the file name as shown to users."""
 
     code: CodeType
     number: int
@@ -22,14 +25,19 @@ class CodeLine(NamedTuple):
 
     @property
     def mentions(self) -> "LineMentions":
-        """What it mentions and does."""
+        """The names and strings that this line uses, and whether it writes or branches."""
         return _mentions(self.code).get(self.number, _NOTHING)
 
 
 class LineMentions(NamedTuple):
-    """The attributes and texts that a line names, and whether it `writes` or `tests` something.
+    """What the bytecode of one line refers to and does.
 
-    names: those `words` that are no texts; `role == "leader"` does not read the attribute `leader`.
+    Attributes:
+        words: The names of attributes and globals, and the string constants.
+        names: Only the names. So `role == "leader"` does not count as reading the attribute
+            `leader`.
+        writes: Whether the line sets or deletes an attribute or item, or uses a mutating method.
+        tests: Whether the line has a conditional jump.
     """
 
     words: frozenset[str]

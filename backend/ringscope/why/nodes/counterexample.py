@@ -1,11 +1,15 @@
-"""Counterexamples: the peers and values for which a claim of a node's author is false.
+"""Find a small set of peers and values that makes a user's condition false.
 
-A claim is any code, so it is observed: it gets stand-ins that record what it reads.  Then peers,
-and keys of dicts and sets, are hidden from it as long as it stays false.  Hiding can also make a
-claim false, as one that counts a majority; so it has to stay true for the tick before, too.
+A condition (a `Claim`) is an invariant or a liveness condition. It is arbitrary code, so we can
+only observe it:
 
-A liveness condition may never have been true.  Then we look for the largest group of peers for
-which it is true, and blame the others.
+1. It is called with proxies instead of nodes, which record the attributes that it reads.
+2. Peers, dict keys and set elements are hidden from it for as long as it stays false.
+3. Hiding alone can make an invariant false, for example if it counts a majority. So with the same
+   things hidden, it must still be true for the previous tick.
+
+A liveness condition may never have been true. Then we look for the largest group of peers for which
+it is true, and blame the others.
 """
 
 from collections import defaultdict
@@ -28,23 +32,24 @@ from ringscope.why.causes import merged
 from ringscope.why.facts.code import ValuesHeld
 from ringscope.why.minimal_causes import fewest
 
-#: Texts of values by where they are, such as `role`, `chosen['x']` or `log[4:]`.
+#: Displayed values by variable or entry, such as `role`, `chosen['x']` or `log[4:]`.
 Values: TypeAlias = Mapping[str, str]
-#: The keys of dicts and elements of sets that are not hidden; None: all.
+#: The dict keys and set elements that stay visible. None means that nothing is hidden.
 _Kept: TypeAlias = Collection[object] | None
 
-#: Levels of dicts in which keys are hidden.
+#: Keys are hidden in dicts that are nested up to this many levels deep.
 _DEPTH = 4
-#: With more peers or keys than these none is hidden, which would take too many tries.
+#: If there are more peers or keys than this, none are hidden, because it would take too long.
 _MAX_TRIED = 500
-#: Peers with different values, and values of one peer, that a text names.
+#: The most peers, or groups of peers with equal values, that an explanation shows.
 _NAMED = 6
 
 
 class ValueChange(NamedTuple):
-    """In `tick` the values of `peer` became `new`; `old` is None if it had just started.
+    """A change, in `tick`, of the values that the condition reads from `peer`.
 
-    sets: by the place of an element, such as `3 in votes`, that of its set.
+    `old` is None if the peer had just started. `sets` maps the label of a set element, such as `3
+    in votes`, to the name of its set.
     """
 
     tick: int
@@ -54,21 +59,24 @@ class ValueChange(NamedTuple):
     sets: Mapping[str, str]
 
     def news(self) -> ValuesHeld:
-        """Return the values that are new, and the places that have none any more."""
+        """Return a fact with the new or changed values, and the entries that have disappeared."""
         old = self.old or {}
         new = {name: one for name, one in self.new.items() if old.get(name) != one}
         return ValuesHeld(self.tick, (self.peer,), new, [one for one in old if one not in self.new])
 
     def places(self) -> list[str]:
-        """Return the places whose values have changed; a set stands for its elements."""
+        """Return the variables and entries that changed. A set element is reported as its set."""
         news = self.news()
         return [self.sets.get(one, one) for one in (*news.values, *news.missing)]
 
 
 class Counterexample(NamedTuple):
-    """The `values` by peer after `tick`, and all `changes` that led to them, in order of time.
+    """The peers and values for which an invariant or liveness condition is false after `tick`.
 
-    remains: each crash whose values matter, with its peer.
+    Attributes:
+        values: The relevant values of running peers, by peer.
+        changes: The changes that led to these values, in order of time.
+        remains: A (peer, values at the crash) pair for each crash that is relevant.
     """
 
     tick: int
@@ -78,11 +86,11 @@ class Counterexample(NamedTuple):
 
     @property
     def peers(self) -> list[int]:
-        """The peers whose values matter, running or not."""
+        """All peers in the counterexample, whether they are running or have crashed."""
         return [*dict.fromkeys([*self.values, *(peer for peer, _ in self.remains)])]
 
     def held(self) -> list[ValuesHeld]:
-        """Return the values as facts, one for all peers with equal ones."""
+        """Return the values as facts. Peers with equal values share one fact."""
         every = [
             *((*one, True) for one in self.remains),
             *((*one, False) for one in self.values.items()),
@@ -95,18 +103,23 @@ class Counterexample(NamedTuple):
         return merged(facts)[:_NAMED] if places else []
 
     def last_changes(self, most: int) -> list[ValueChange]:
-        """Return the `most` last changes of each of the first peers, in order of time."""
+        """Return the last `most` changes of each of the first few peers, in order of time."""
         peers = self.peers[:_NAMED]
         last = [one for p in peers for one in [c for c in self.changes if c.peer == p][-most:]]
         return sorted(last, key=lambda one: one[:2])
 
 
 def find_counterexample(rerun: Rerun, claim: Claim, tick: int, was_true: bool) -> Counterexample:
-    """Return why `claim` is false after `tick`; was_true: it was true after the tick before."""
+    """Return the peers and values for which the condition `claim` is false after `tick`.
+
+    Set `was_true` for an invariant, which was still true after the previous tick. Then the result
+    is narrowed down to the peers and keys that turn it false.
+    """
     after = _Scene(claim, _cluster_after(rerun, tick), tick, was_true)
     peers, kept = [*after.nodes], None
     error = after.refute(peers, kept)
-    if error is None or (error and error != after.own_error()):  # it sees through the stand-ins
+    # The condition behaves differently with proxies, so show all attributes of all peers.
+    if error is None or (error and error != after.own_error()):
         names = [*dict.fromkeys(n for one in after.nodes.values() for n in attributes_of(one))]
     else:
         if was_true and tick > 0:
@@ -126,10 +139,12 @@ def find_counterexample(rerun: Rerun, claim: Claim, tick: int, was_true: bool) -
 
 
 class _Scene:
-    """The running `nodes` after a tick, by peer, to which a claim can be put.
+    """The nodes after one tick, on which a condition can be evaluated with parts hidden.
 
-    If the claim asks for the crashed ones, these are among them, as -1, -2 and so on.
-    read: what the claim read of them the last time, by name.
+    Attributes:
+        nodes: The running nodes, by peer. If the condition also takes crashed nodes, they are
+            included with the keys -1, -2 and so on.
+        read: The values that the condition read in the last `refute` call, by attribute name.
     """
 
     def __init__(self, claim: Claim, cluster: Cluster, tick: int, is_invariant: bool) -> None:
@@ -145,11 +160,14 @@ class _Scene:
         self.read: dict[str, list[object]] = {}
 
     def own_error(self) -> str | None:
-        """Put the claim to the nodes themselves."""
+        """Like `refute`, but evaluate the condition on the real nodes instead of proxies."""
         return self._ask(self.nodes)
 
     def refute(self, peers: Sequence[int], kept: _Kept) -> str | None:
-        """Put the claim to these peers only, with only the `kept` keys."""
+        """Evaluate the condition on proxies of `peers` that show only the `kept` keys.
+
+        Returns None if it is true, an empty string if it is false, or the text of its exception.
+        """
         self.read = defaultdict(list)
         some = (peer for peer in sorted(peers, key=abs) if peer in self.nodes)
         return self._ask({one: _StandIn(self.nodes[one], kept, self.read) for one in some})
@@ -161,7 +179,7 @@ class _Scene:
 
 
 class _StandIn:
-    """Stands for a node, records what is read of it, and shows only the `kept` keys."""
+    """A proxy for a node that records attribute reads and hides all but the `kept` keys."""
 
     def __init__(self, node: Node, kept: _Kept, read: dict[str, list[object]]) -> None:
         self.__node, self.__kept, self.__read = node, kept, read
@@ -176,7 +194,7 @@ class _StandIn:
 
 
 def _narrow(before: _Scene, after: _Scene, error: str) -> tuple[list[int], _Kept]:
-    """Return as few peers and keys as show the claim to turn from true to false."""
+    """Return minimal peers and keys with which the invariant still turns from true to false."""
 
     def shows(peers: Sequence[int], kept: _Kept) -> bool:
         return after.refute(peers, kept) == error and before.refute(peers, kept) is None
@@ -192,11 +210,12 @@ def _narrow(before: _Scene, after: _Scene, error: str) -> tuple[list[int], _Kept
 
 
 def _find_unsatisfied(scene: _Scene) -> list[int]:
-    """Return the peers for which a liveness condition is false; all peers if that cannot be told.
+    """Return the peers that make a liveness condition false, or all peers if that is unclear.
 
-    Take "every peer has had its turn".  It is true for each peer that has finished, and for these
-    together.  Adding a peer that still waits makes it false.  A condition such as "there is a
-    leader" is true for no peer, and "there is one leader" is false for two leaders together.
+    Take "every peer has had its turn". It is true for each peer that has finished, and for these
+    together. Adding a peer that still waits makes it false. This does not work for every condition:
+    "there is a leader" may be true for no peer, and "there is one leader" is false for two leaders
+    together.
     """
     everyone = [*scene.nodes]
     if len(everyone) > _MAX_TRIED:
@@ -229,7 +248,7 @@ def _only(value: Any, kept: Collection[object], depth: int = _DEPTH) -> object:
         return value.intersection(kept)
     if not (isinstance(value, dict) and depth):
         return value
-    smaller = copy(value)  # a defaultdict has to stay one
+    smaller = copy(value)  # Copy and clear, so that a defaultdict stays a defaultdict.
     smaller.clear()
     for key, one in value.items():
         if key in kept:
@@ -238,9 +257,10 @@ def _only(value: Any, kept: Collection[object], depth: int = _DEPTH) -> object:
 
 
 class _View:
-    """Shows the attributes `names` of a node; of long lists only where those of `nodes` part.
+    """Formats the attributes `names` of a node for display, showing only the `kept` keys.
 
-    sets: as in `ValueChange`, for all elements that it has shown.
+    Long lists are shown from the first index at which they differ between `nodes`. `sets` maps the
+    label of each set element shown so far, such as `3 in votes`, to the name of its set.
     """
 
     def __init__(self, names: Sequence[str], kept: _Kept, nodes: Sequence[Node]) -> None:
@@ -249,7 +269,7 @@ class _View:
         self._starts = {name: _first_difference([_get(n, name) for n in nodes]) for name in names}
 
     def values(self, node: Node) -> Values:
-        """Return the values of `node` as they are now."""
+        """Return the current values of `node` as text, by variable or entry."""
         found: dict[str, str] = {}
         for name in self._names:
             value, start = _get(node, name), self._starts[name]
@@ -279,12 +299,15 @@ _MISSING = object()
 def _get(node: Node, name: str) -> object:
     try:
         return getattr(node, name)
-    except Exception:  # also of a property that is read too early
+    except Exception:  # A property may raise anything if it is read too early.
         return attributes_of(node).get(name, _MISSING)
 
 
 def _first_difference(lists: Sequence[Any]) -> int:
-    """Return the index at which lists part that are too long to compare at a glance, else 0."""
+    """Return the first index at which the lists differ.
+
+    Returns 0 if they are equal, are not all lists or tuples, or are short enough to show whole.
+    """
     if len(lists) < 2 or not all(isinstance(one, list | tuple) for one in lists):
         return 0
     if all(len(describe(one, room=SHOWN_CHARACTERS)) <= SHOWN_CHARACTERS // 2 for one in lists):
@@ -300,7 +323,7 @@ def _changes(rerun: Rerun, view: _View, peers: Sequence[int], last: int) -> Iter
     crashes = 0
     for tick in replace(rerun, cache=RerunCache()).ticks(last + 1):
         host = _host(tick.cluster)
-        # A peer that crashes within a step shows its last change only among the crashed ones.
+        # If a peer crashes inside a handler, its last change is visible only in the crashed node.
         for node in (one for one in host.claims.crashed[crashes:] if one.id in peers):
             old, new = known[node.id][1] if node.id in known else None, view.values(node)
             if new != old and (new or old):
@@ -316,12 +339,15 @@ def _changes(rerun: Rerun, view: _View, peers: Sequence[int], last: int) -> Iter
 
 
 def _host(cluster: Cluster) -> NodeHost:
-    """Return the host of a cluster with claims, which only a class in Python can make."""
+    """Return the cluster's `NodeHost`. Only Python nodes can define conditions, so it has one."""
     return cast(NodeHost, cluster.hosting)
 
 
 def _cluster_after(rerun: Rerun, tick: int) -> Cluster:
-    """Return the cluster as the claims find it after `tick`; they may change what they read."""
+    """Return a fresh cluster in the state that the conditions saw after `tick`.
+
+    The conditions are not evaluated in that last tick, because they may modify what they read.
+    """
     with replace(rerun, cache=RerunCache()).cluster_at(tick) as cluster:
         _host(cluster).claims.forget()
         cluster.step()

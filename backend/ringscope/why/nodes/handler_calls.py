@@ -1,4 +1,8 @@
-"""The calls of the handlers of users' nodes: what each handled, changed and sent."""
+"""Record the handler calls of a user's code: what each call handled, changed and sent.
+
+Normal runs do not record this, because it is slow. `HandlerTracker` computes the run again with
+instrumented peers, and links each message to the calls that sent and handled it.
+"""
 
 from collections import defaultdict, deque
 from collections.abc import Callable, Container, Iterator, Mapping, Sequence
@@ -33,24 +37,32 @@ from ringscope.why.facts.code import StateChange
 from ringscope.why.nodes.code_lines import CodeLine
 from ringscope.why.nodes.state import NodeState, copy_value, differences, state_of
 
-#: Of the lines that one call runs, so many are recorded.
+#: The most executed lines that are recorded for one call.
 _MAX_LINES = 400
 
 
 @dataclass(eq=False, slots=True)
 class HandlerCall:
-    """One call of the handler `name`, for the client operation `transaction` (0: none).
+    """One recorded call of the handler `name` on one peer.
 
-    handled: the message that it was called for; cause: its sending, if that tick was watched.
-    is_repeated: the peer had handled the same message before, of which the network made a copy.
-    changes: of its variables; for the start after a crash (`is_restart`), against those before.
-    is_complete: no change is missing, since containers were compared by content.
-    before, after: its variables; arguments: those of a client or timer, by name.
-    timers, cancelled: the handlers whose timers it set and cancelled; setter: who set its own.
-    lines: those that it ran, if these were watched.
-    places: by member, the line of C++ that added it to the peer's list or removed it.
-    number: its place among all recorded calls; is_routine: TCP has only confirmed something.
-    is_handler: False for a step of a program's threads, whose way through the code is unknown.
+    Attributes:
+        transaction: The client operation that the call belongs to, or 0.
+        handled: The message that the call handled, if any.
+        changes: The changes to the peer's variables. For a restart, they are relative to the state
+            before the crash.
+        cause: The record of the handled message, if it was sent in a watched tick.
+        is_repeated: Whether the peer had already handled a duplicate of this message.
+        is_complete: Whether containers were compared by content, so that `changes` is complete.
+        before: The peer's variables before the call. `after` has them after the call.
+        arguments: The arguments from a client or a timer, by parameter name.
+        timers: The handlers for which the call set a timer.
+        cancelled: The handlers whose timers the call cancelled.
+        setter: The call that set the timer which triggered this call.
+        lines: The executed lines, if lines were recorded.
+        places: For C++, the location of the line that added or removed a member, by member.
+        number: The position of the call among all recorded calls, from 1.
+        is_routine: Whether a program only exchanged TCP acknowledgements.
+        is_handler: False for a step of a program's threads, whose path through the code is unknown.
     """
 
     tick: int
@@ -78,7 +90,7 @@ class HandlerCall:
     is_handler: bool = True
 
     def chain(self, since: int) -> Iterator["HandlerCall"]:
-        """Yield it, the call that sent its message, and so on back to tick `since`."""
+        """Yield this call, then the call that sent its message, and so on back to tick `since`."""
         call: HandlerCall | None = self
         while call and call.tick >= since:
             yield call
@@ -87,7 +99,7 @@ class HandlerCall:
 
 @dataclass(eq=False, slots=True)
 class SentMessage:
-    """A message with the calls that sent and handled it; `receiver` is None if none did so far."""
+    """A message with the calls that sent and handled it. `receiver` is None until it is handled."""
 
     traced: TracedMessage
     content: NodeMessage
@@ -96,24 +108,28 @@ class SentMessage:
 
 
 class Lineage(NamedTuple):
-    """The `calls` for an operation in order, and the one that gave the `answer`, if any."""
+    """The handler calls for one operation, in order, and the call that answered it, if any."""
 
     calls: Sequence[HandlerCall]
     answer: HandlerCall | None
 
     @property
     def messages(self) -> list[SentMessage]:
-        """What these calls sent."""
+        """All messages that these calls sent."""
         return [message for call in self.calls for message in call.sent]
 
 
 class HandlerTracker:
-    """Computes a run of users' nodes, and records the calls in the `watched` ticks.
+    """Computes a run of a user's code, and records the handler calls in the `watched` ticks.
 
-    detailed: peers whose containers are compared by content, which is slow, and not by size.
-    with_lines: whether to record the lines that these peers run, too.
-    last_states: by peer, its variables after its last recorded call; started: who has run `start`.
-    timers: with lines, by tick and running peer, the handlers that will run without a message.
+    Attributes:
+        detailed: The peers whose containers are compared by content, which is slow. For other peers
+            only the sizes are compared.
+        with_lines: Whether to also record the lines that the `detailed` peers execute.
+        last_states: The variables of each peer after its last recorded call.
+        started: The peers that have run `start`.
+        timers: The handlers that will run without a message, by (tick, peer). Only recorded with
+            `with_lines`, for running `detailed` peers.
     """
 
     def __init__(
@@ -131,7 +147,10 @@ class HandlerTracker:
         self._in_flight: dict[str, SentMessage] = {}
 
     def ticks(self, rerun: Rerun, until: int | None = None) -> Iterator[ComputedTick]:
-        """Yield the ticks of the run from its first one on; `until` as in `Rerun.ticks`."""
+        """Compute the run from tick 0, record its calls, and yield each tick before `until`.
+
+        If `until` is None, continue to the end of `rerun`.
+        """
 
         def new_cluster() -> Cluster:
             cluster = rerun.new_cluster()
@@ -160,7 +179,7 @@ class HandlerTracker:
         host.make_runner = partial(_WatchedRunner, self, cluster.events)
 
     def _watch_cpp(self, cluster: Cluster) -> None:
-        """Record the calls of a student's C++, of whose variables only the members are known."""
+        """Set up recording for a student's C++. Its only visible state is the member list."""
         from ringscope.nodes.cpp.peer import logged_members
         from ringscope.simulation.hosts.cpp_host import CppCall
 
@@ -180,11 +199,12 @@ class HandlerTracker:
             self.record(HandlerCall(*call[:5], changes, call.events, places=places), call.sent)
 
         host.watched, host.watcher = self.watched, watch
-        if cluster.scenario.capabilities.gossip:  # a built-in protocol has no calls to link
+        # Link membership messages only if the student's code sends them.
+        if cluster.scenario.capabilities.gossip:
             self._messages = MessageTracker(all_message_numbers)
 
     def _watch_program(self, cluster: Cluster) -> None:
-        """Record the steps of an ordinary program, of whose variables only its view is known."""
+        """Set up recording for an ordinary program. Its only visible state is what it reports."""
         from ringscope.why.nodes.program_steps import WatchedProgram, WatchedStep
 
         def watch(step: WatchedStep) -> None:
@@ -197,11 +217,14 @@ class HandlerTracker:
         host.make_runner = partial(WatchedProgram, watch, self.watched, cluster.events)
 
     def play(self, rerun: Rerun, until: int) -> Cluster:
-        """Compute the ticks before `until`, and return the cluster after them."""
+        """Compute and record the ticks before `until`, and return the cluster after them."""
         return deque(self.ticks(rerun, until), maxlen=1)[0].cluster
 
     def record(self, call: HandlerCall, sent: Sequence[Envelope[Any]]) -> None:
-        """Keep a call, unless it is a `tick` or its like that did nothing."""
+        """Store a call and note the messages that it sent.
+
+        A periodic call such as `tick` is skipped if it had no effect.
+        """
         is_called_for = call.handled or call.transaction or call.is_restart or call.setter
         if is_called_for or call.changes or call.events or call.timers or sent:
             call.number = self._count = self._count + 1
@@ -209,14 +232,18 @@ class HandlerTracker:
             self._senders |= {content: call for _, _, content in sent}
 
     def calls(self, first: int, last: int, with_routine: bool = False) -> list[HandlerCall]:
-        """Return the calls of the ticks from `first` to `last`, in order."""
+        """Return the recorded calls from tick `first` to tick `last` inclusive, in order.
+
+        Steps that only exchanged TCP acknowledgements are left out unless `with_routine` is set.
+        """
         every = (call for tick in range(first, last + 1) for call in self._calls.get(tick, ()))
         return [call for call in every if with_routine or not call.is_routine]
 
     def lineage(self, started: OperationStarted, last: int) -> Lineage:
-        """Return the calls for an operation up to tick `last`, and those that led to its answer.
+        """Return an operation's calls up to tick `last`, and the calls that led to its answer.
 
-        These need not be for it: a timer may send a log with many operations.
+        The latter need not belong to the operation. For example, a timer may send a log that
+        contains many operations.
         """
         calls, number = self.calls(started.tick, last), started.transaction
         answers = (
@@ -230,13 +257,14 @@ class HandlerTracker:
         return Lineage([c for c in calls if c.transaction == number or c in chain], answer)
 
     def _link(self, tick: ComputedTick) -> None:
-        """Link the calls of a tick with their messages and exceptions."""
+        """Attach to each call of `tick` its sent and handled messages, and its exception."""
         sent, received, _ = self._messages.on_tick(tick)
         for one in sent:
             content: Any = tick.cluster.network.sent_in(one.layer)[one.original][2]
             message = self._in_flight[one.id] = SentMessage(one, content, self._senders[content])
             message.sender.sent.append(message)
-        arrived: dict[object, list[SentMessage]] = defaultdict(list)  # a duplicate looks the same
+        # A message and its duplicates have the same key, so each key has a list.
+        arrived: dict[object, list[SentMessage]] = defaultdict(list)
         for one in received:
             message = self._in_flight.pop(one.id)
             arrived[one.source, one.target, message.content].append(message)
@@ -253,7 +281,7 @@ class HandlerTracker:
         for error in (event for event in tick.events if isinstance(event, NodeFailed)):
             if (
                 error.peer in last
-                and not error.peer_goes_on  # the step of a program has it already
+                and not error.peer_goes_on  # A program's step already has this event.
                 and last[error.peer].name == error.handler
                 and error not in last[error.peer].events
             ):
@@ -269,20 +297,23 @@ _WATCHERS = {
 
 
 def changed_members(call: HandlerCall, kind: type[MembersJoined | MembersRemoved]) -> list[int]:
-    """Return the members that a call added to its peer's list, or removed from it."""
+    """Return the members that a call added to its peer's list or removed, depending on `kind`."""
     old, new = ({*(one.get("members") or ())} for one in (call.before, call.after))
     logged = (int(one) for event in call.events if isinstance(event, kind) for one in event.members)
     return sorted({*logged, *(new - old if kind is MembersJoined else old - new)})
 
 
 def operation_ticks(operations: Sequence[OperationStarted], timeout: int) -> set[int]:
-    """Return the ticks in which a call can be for one of these operations."""
+    """Return all ticks from the start of each operation to its timeout, inclusive."""
     starts = {one.tick for one in operations}
     return {tick for start in starts for tick in range(start, start + timeout + 1)}
 
 
 class _WatchedRunner(NodeRunner):
-    """Reports each call to a tracker; a class of its own, so that other runs pay nothing."""
+    """A runner that reports each handler call to a `HandlerTracker`.
+
+    This is a subclass so that normal runs have no overhead.
+    """
 
     def __init__(
         self, tracker: HandlerTracker, events: list[AnyEvent], host: NodeEnvironment, peer: int
@@ -292,9 +323,10 @@ class _WatchedRunner(NodeRunner):
         self._before_crash = tracker.last_states.get(peer, {})
         self._file_name = cache(self._code.file_name)
         self._is_back = peer in tracker.started
-        self._made: HandlerCall | None = None  # the current call, if it is watched
+        self._made: HandlerCall | None = None  # The current call, if it is recorded.
         self._setters: dict[object, HandlerCall] = {}  # by timer
-        self._seen: tuple[int, NodeState] = -1, {}  # the tick of its last call, and the state then
+        # The tick of the last recorded call, and the state after that call.
+        self._seen: tuple[int, NodeState] = -1, {}
 
     def _call(
         self,
@@ -306,7 +338,7 @@ class _WatchedRunner(NodeRunner):
         tracker, name = self._tracker, getattr(handler, "__name__", "a timer")
         is_restart = name == "start" and self._is_back and self._envelope is None
         if name == "start":
-            self._is_back = False  # the author may call it again, by a timer
+            self._is_back = False  # A timer may call `start` again, which is no restart.
             tracker.started.add(self._peer)
         if self._now not in tracker.watched:
             super()._call(transaction, handler, arguments, fields)
@@ -334,20 +366,20 @@ class _WatchedRunner(NodeRunner):
             tracker.record(call, self._outbox[sent:])
 
     def set_timer(self, ticks: int, method: Any, arguments: tuple[Any, ...]) -> None:
-        """See `Node.after`."""
+        """Set a timer, and record which call set it."""
         super().set_timer(ticks, method, arguments)
         if self._made:
             self._setters[_timer_key(method, arguments)] = self._made
             self._made.timers.append(getattr(method, "__name__", "a function"))
 
     def cancel_timer(self, method: Any, arguments: tuple[Any, ...]) -> None:
-        """See `Node.cancel`."""
+        """Cancel a timer, and record that in the current call if the timer was set."""
         if self._made and _timer_key(method, arguments) in self._timers:
             self._made.cancelled.append(getattr(method, "__name__", "a function"))
         super().cancel_timer(method, arguments)
 
     def waking(self) -> list[str]:
-        """Return the handlers that will run without a message or a client."""
+        """Return the names of the handlers that will run by themselves: timers, and `tick`."""
         names = [getattr(one.handler, "__name__", "a function") for one in self.timers]
         return [*dict.fromkeys([*names, "tick"] if self._tick else names)]
 
@@ -362,16 +394,21 @@ class _WatchedRunner(NodeRunner):
     def _state(self) -> NodeState:
         try:
             return state_of(self.node, self._keeps_members, self._peer in self._tracker.detailed)
-        except Exception:  # of the author's `__repr__` or `__len__`; watching must not crash a peer
+        # The user's `__repr__` or `__len__` may raise. Recording must not crash the peer.
+        except Exception:
             return {}
 
 
 def _changes(call: HandlerCall) -> list[StateChange]:
-    """Events tell of the store, except of what a crash took from it."""
+    """Return the changes that a call made to its peer's variables.
+
+    Changes to the store are left out, because events report them. The exception is a restart, since
+    no event reports what the crash erased.
+    """
     try:
         changes = differences(call.before, call.after)
         return [one for one in changes if one.name != "store" or call.is_restart]
-    except Exception:  # of the author's `__eq__` or `__repr__`
+    except Exception:  # The user's `__eq__` or `__repr__` may raise.
         call.is_complete = False
         return []
 

@@ -1,4 +1,4 @@
-"""Steps of explanations for users' nodes: what handlers did, and what became of their messages."""
+"""Turn recorded handler calls into the facts and steps of an explanation."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -22,12 +22,12 @@ from ringscope.why.nodes.handler_calls import HandlerCall, SentMessage
 from ringscope.why.nodes.state import show
 from ringscope.why.results import shown_result
 
-#: Of more steps about calls, those in the middle are only counted.
+#: The most steps about calls. If there are more, a count replaces the steps in the middle.
 _MAX_STEPS = 16
 
 
 def trigger_of(call: HandlerCall) -> Trigger:
-    """Return why a handler was called."""
+    """Describe what triggered a handler call: a message, a client, a timer or a restart."""
     if call.handled is None:
         shown = tuple((name, show(one)) for name, one in call.arguments.items() if name != "client")
         return Trigger(call.name, is_restart=call.is_restart, name=call.name, fields=shown)
@@ -41,7 +41,7 @@ def trigger_of(call: HandlerCall) -> Trigger:
 
 
 def _fields(message: object) -> Fields:
-    """Return the fields that a node has named; the messages of C++ and of programs are bytes."""
+    """Return the named fields of a Python node's message. Other messages have none."""
     named = message.fields() if type(message) is NodeMessage else {}
     return tuple((name, show(one)) for name, one in named.items())
 
@@ -49,7 +49,10 @@ def _fields(message: object) -> Fields:
 def call_fact(
     call: HandlerCall, operations: Mapping[int, OperationStarted] | None = None
 ) -> HandlerRan:
-    """Return what a call did; with the `operations` of the run, answers name their requests."""
+    """Return the fact that describes what a handler call changed, sent and answered.
+
+    If the run's `operations` are given, each answer also shows its request and its result.
+    """
     alike: dict[tuple[str, str], list[SentMessage]] = defaultdict(list)
     for message in call.sent:
         if not message.traced.is_copy:
@@ -73,7 +76,10 @@ def call_fact(
 
 
 def store_changes(call: HandlerCall) -> Iterator[StateChange]:
-    """Yield what a call did to the peer's store; what a restart loads was there before."""
+    """Yield the changes that a call made to its peer's key-value store.
+
+    A restart yields nothing, because the copies that it loads are not new.
+    """
     for event in () if call.is_restart else call.events:
         if isinstance(event, CopyStored) and event.value is not None:
             yield StateChange("stored", "store", event.key, new=event.value)
@@ -91,13 +97,17 @@ def _answering(ended: OperationEnded, started: OperationStarted | None) -> Answe
 def group_step(
     calls: Sequence[HandlerCall], fact: HandlerRan, suspect: str = ""
 ) -> ExplanationStep:
-    """Return one step for `calls` of one tick, each of which did what `fact` says."""
+    """Return one step for several calls of the same tick that all did what `fact` describes."""
     fact = replace(fact, peers=tuple(sorted({call.peer for call in calls})))
     return new_step(fact, "cause", (call.cause.traced for call in calls if call.cause), suspect)
 
 
 def call_steps(calls: Iterable[HandlerCall]) -> list[ExplanationStep]:
-    """Return a step for each call, and one for all peers that did the same in a tick."""
+    """Return the steps that describe these calls.
+
+    Peers that did the same in the same tick share a step. If there are too many steps, those in the
+    middle are replaced by a count.
+    """
     alike: dict[HandlerRan, list[HandlerCall]] = defaultdict(list)
     for call in calls:
         alike[replace(call_fact(call), peers=())].append(call)
@@ -110,5 +120,5 @@ def call_steps(calls: Iterable[HandlerCall]) -> list[ExplanationStep]:
 
 
 def unhandled(messages: Iterable[SentMessage], until: int) -> list[TracedMessage]:
-    """Return those of these messages that no handler had got by tick `until`."""
+    """Return the messages that no handler had received by tick `until`."""
     return [one.traced for one in messages if one.receiver is None or one.receiver.tick > until]

@@ -1,4 +1,4 @@
-"""Why a user's node suspected or removed a member: the handler that did it, and what it missed."""
+"""Explain why a user's node suspected or removed a member, from its calls and lost messages."""
 
 from msgspec.structs import replace
 
@@ -22,15 +22,15 @@ from ringscope.why.nodes.handler_steps import (
 )
 from ringscope.why.nodes.state import show
 
-#: Ticks before a detection in which messages are followed; a node's own timeouts are unknown.
+#: How many ticks before a detection are recorded. We cannot know the node's own timeouts.
 _WATCHED_TICKS = 60
 
 
 class NodeDetection(FoundDetection):
-    """A suspicion or removal by a node that keeps its member list itself."""
+    """Explains a suspicion or removal by a user's node that keeps its own member list."""
 
     def explain(self) -> ToldDetection:
-        """Return answer and steps."""
+        """Return the answer, the steps and the root causes of the suspicion or removal."""
         tick, incidents, pair = self._tick, self._incidents, {self._observer, self._member}
         first = max(0, tick - _WATCHED_TICKS)
         handlers = HandlerTracker(range(first, tick + 1), detailed=[self._observer])
@@ -57,12 +57,12 @@ class NodeDetection(FoundDetection):
         return ToldDetection(answer, [*steps, new_step(plain, "effect")], found)
 
     def _concerns_member(self, message: SentMessage) -> bool:
-        """Return whether the member sent it, or the observer to the member."""
+        """Return whether the message is from the member, or from the observer to the member."""
         source, target = message.traced.source, message.traced.target
         return source == self._member or (source, target) == (self._observer, self._member)
 
     def _decides(self, call: HandlerCall) -> bool:
-        """Return whether it took the member out of `members`, or put it into `suspects`."""
+        """Return whether this call made the detection, by changing `members` or `suspects`."""
         if call.tick != self._tick:
             return False
         if self._verb == "remove":
@@ -88,7 +88,11 @@ def last_news(
     ticks: range,
     end: HandlerCall | None = None,
 ) -> ExplanationStep:
-    """Return when `observer` last set its entry of `member`, or had its message, up to `end`."""
+    """Return a step for the last update about `member` that `observer` received in `ticks`.
+
+    An update is a call that set the member's entry in `members`, or handled a message from the
+    member. Calls after `end` are ignored. If there is no update, the step says so.
+    """
     calls, peers = handlers.calls(ticks.start, ticks[-1]), (observer,)
     own = [
         one for one in calls if one.peer == observer and (end is None or one.number <= end.number)

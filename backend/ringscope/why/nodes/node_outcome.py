@@ -1,4 +1,4 @@
-"""Why an operation on users' nodes ended as it did, from the calls of handlers for it."""
+"""Explain the outcome of an operation on a user's nodes, from the recorded handler calls."""
 
 from collections import defaultdict
 from collections.abc import Iterator
@@ -33,17 +33,20 @@ from ringscope.why.nodes.waiting import waiting_step
 from ringscope.why.outcome import ExplainedOutcome
 from ringscope.why.traced_operation import TracedOperation
 
-#: Steps about missing messages in a story, and about the copies of a key.
+#: The most steps about missing messages in a story, and about the copies of a key.
 _MAX_MISSING, _MAX_COPIES = 2, 6
 
 
 def running_operation(traced: TracedOperation) -> tuple[OutcomeFact, list[ExplanationStep]]:
-    """Return what an operation that has not ended is waiting for, and its steps so far."""
+    """Return a fact on what an unfinished operation is waiting for, and its steps so far."""
     return _no_result(traced), _lineage_steps(traced, "cause")
 
 
 def _lineage_steps(traced: TracedOperation, part: Part) -> list[ExplanationStep]:
-    """Return the request, the calls for it and its missing messages; part: of the request."""
+    """Return steps for the client's request, the calls for it, and its missing messages.
+
+    `part` is the role of the request's step.
+    """
     one = traced.started
     asked = ClientAsked(
         one.tick, (one.coordinator,), one.transaction, one.kind, one.key, one.request
@@ -73,7 +76,7 @@ def _no_result(traced: TracedOperation) -> NoResult:
 
 
 class NodeOutcome(ExplainedOutcome):
-    """The outcome of an operation on users' nodes."""
+    """Explains the outcome of an operation on a user's nodes by their handler calls."""
 
     def _suspects(self) -> list[Incident]:
         if self._ended.outcome == "lost":
@@ -125,7 +128,10 @@ class NodeOutcome(ExplainedOutcome):
 
     @cached_property
     def _errors(self) -> list[ExplanationStep]:
-        """The exceptions that crashed peers which it needed; no run can be played without them."""
+        """Steps for the exceptions that crashed peers which the operation needed.
+
+        They cannot be proven as root causes, because no rerun can leave out an exception.
+        """
         if self._is_plain:
             return []
         events = [event for call in self._traced.lineage.calls for event in call.events]
@@ -135,7 +141,7 @@ class NodeOutcome(ExplainedOutcome):
 
     @cached_property
     def _logged(self) -> ReplicasLogged | None:
-        """What its replicas wrote to the log, if a peer has logged its end."""
+        """A fact on what the replicas logged for the operation, or None if they logged nothing."""
         traced, started = self._traced, self._traced.started
         offered = self._run.rerun.scenario.capabilities
         events = (event for call in traced.lineage.calls for event in call.events)
@@ -166,7 +172,7 @@ class NodeOutcome(ExplainedOutcome):
 
     @property
     def _lacks_copies(self) -> bool:
-        """Whether it did not succeed while a replica lacked a key that had been written."""
+        """Whether the operation failed or timed out while a replica lacked the written key."""
         started = self._traced.started
         is_wanted = self._ended.outcome in ("timeout", "failure") and self._traced.stored
         return bool(is_wanted) and not all(map(self._holds, started.replicas))
@@ -191,7 +197,8 @@ class NodeOutcome(ExplainedOutcome):
         storing = [call for one in lineages for call in one.calls if _gained(call)]
         end = [answer] if answer else [*own[-1:], *own[:1]]
         written = {text for call in storing for text in _gained(call)}
-        # On a ring each key has its own replicas, whereas a shared log mixes all keys.
+        # On a ring each key has its own replicas, so calls for other keys are irrelevant. That is
+        # not so for a shared log, which mixes all keys.
         aside = {
             one
             for one in (calls if run.rerun.scenario.capabilities.uses_ring else ())
@@ -214,7 +221,11 @@ class NodeOutcome(ExplainedOutcome):
 
     @cached_property
     def _other_messages(self) -> dict[int, MissingMessages]:
-        """Missing messages that it may have depended on, by their operation; 0: of any."""
+        """Missing messages outside the operation's own calls that it may have depended on.
+
+        The keys are the numbers of the writes that a wrong answer contradicts. For a timeout, the
+        key 0 has the messages to and from the last peer that worked on the operation.
+        """
         traced, run, until = self._traced, self._run, self._ended.tick
         if self.wrong:
             return {
@@ -229,14 +240,18 @@ class NodeOutcome(ExplainedOutcome):
         own = traced.lineage.calls
         if self._ended.outcome != "timeout" or not own or any(_missing(traced).steps()):
             return {}
-        # The peer at which the lineage ends may have passed it on by a timer, as in Raft.
+        # The last peer that handled the operation may have forwarded it from a timer, as in Raft.
         sent = [one for call in run.handlers.calls(own[-1].tick, until) for one in call.sent]
         near = [one for one in sent if own[-1].peer in (one.traced.source, one.traced.target)]
         return {0: MissingMessages(unhandled(near, until), traced.incidents, until)}
 
     @cached_property
     def _before(self) -> list[ExplanationStep]:
-        """What peers held before a wrong answer, or what clients had done before a refusal."""
+        """At most one step on the state of the key before the operation.
+
+        For a wrong answer or a missing copy, it shows which peers held which value. For a refusal,
+        it shows the create or delete that explains it, or that the key was never written.
+        """
         started, calls = self._traced.started, self._run.calls
         if (self.wrong and self._traced.stored) or self._lacks_copies:
             return [new_step(self._holders())]
@@ -258,7 +273,7 @@ class NodeOutcome(ExplainedOutcome):
             if one.ended is not None and one.ended <= self._ended.tick
         ]
         if not done or OPERATIONS[max(done)[2]].deletes != needs_key:
-            return []  # the last one does not explain the refusal
+            return []  # The last create or delete does not explain the refusal.
         tick, writer, kind = max(done)
         line = None if self._faults else calls.actions_of(writer)
         is_root = line and not self._is_as_bad_without(line)
@@ -275,7 +290,10 @@ class NodeOutcome(ExplainedOutcome):
         return KeyHolders(started.tick, (), started.key, started.transaction, dict(holders))
 
     def _copy_steps(self) -> Iterator[ExplanationStep]:
-        """Yield what became of the key's copies since the last write, or those it contradicts."""
+        """Yield steps on how the key's copies changed, and on crashes and leaves of their holders.
+
+        They begin at the operations that a wrong answer contradicts, or else at the last write.
+        """
         traced, key = self._traced, self._traced.started.key
         writes = [one.version[1] for one in traced.stored if one.tick < self._started]
         begun = [one.tick for one in traced.stored if writes and one.version[1] == writes[-1]]
@@ -298,7 +316,10 @@ class NodeOutcome(ExplainedOutcome):
 
 
 def _gained(call: HandlerCall) -> list[str]:
-    """Return the values that a call added to its peer's state, if they are long enough to know."""
+    """Return the new values that a call wrote, keeping only those that contain a quoted string.
+
+    Other values, such as numbers, are too common to be recognised when they are lost later.
+    """
     changes = (*call.changes, *store_changes(call))
     values = [repr(one.new) if one.how == "stored" else one.new for one in changes]
     return [one for one in values if "'" in one]

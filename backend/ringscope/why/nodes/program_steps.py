@@ -1,4 +1,4 @@
-"""Watches the peers of an ordinary program step by step, in the place of calls of handlers."""
+"""Record the steps of an ordinary program, which has no handler calls that could be recorded."""
 
 from collections.abc import Callable, Container, Sequence
 from typing import Any, NamedTuple
@@ -13,10 +13,11 @@ from ringscope.why.nodes.state import NodeState, state_of
 
 
 class WatchedStep(NamedTuple):
-    """What a peer did upon one packet, one client, or the passing of time.
+    """What a program's peer did in response to one packet, one client request, or passing time.
 
-    name: the functions of the threads that ran, or the operation.
-    is_routine: TCP has only confirmed something.
+    Attributes:
+        name: The functions of the threads that ran, or the kind of the client's operation.
+        is_routine: Whether the step only exchanged TCP acknowledgements.
     """
 
     tick: int
@@ -32,7 +33,10 @@ class WatchedStep(NamedTuple):
 
 
 class WatchedProgram(ProgramRunner):
-    """Reports each step in the `watched` ticks; events: the list to which its cluster adds."""
+    """A program runner that calls `report` for each step in the `watched` ticks.
+
+    `events` must be the list to which the cluster appends its events.
+    """
 
     def __init__(
         self,

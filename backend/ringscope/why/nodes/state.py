@@ -1,4 +1,4 @@
-"""The state of a node at one moment, and what differs between two such moments."""
+"""Take snapshots of a node's variables, and list the differences between two snapshots."""
 
 from collections import deque
 from collections.abc import Container, Iterator, Mapping
@@ -15,13 +15,13 @@ NodeState: TypeAlias = Mapping[str, Any]
 
 _SCALARS = frozenset({str, int, float, bool, bytes, type(None)})
 _BOXES = (list, dict, set, frozenset, deque)
-#: Levels of containers that are copied; this also ends cycles.
+#: Containers are copied up to this many levels deep. The limit also stops cycles.
 _DEPTH = 6
 
 
 @dataclass(frozen=True, slots=True)
 class _Shown:
-    """A value of which only the text is kept."""
+    """A placeholder for a value that is not copied. Only its display text is kept."""
 
     text: str
 
@@ -31,7 +31,7 @@ class _Shown:
 
 @dataclass(frozen=True, slots=True)
 class _Record:
-    """An object of the author's, with copies of its `fields`."""
+    """A snapshot of an instance of a user's class: the class name, and copies of its attributes."""
 
     name: str
     fields: dict[str, Any]
@@ -42,19 +42,23 @@ class _Record:
 
 
 class _Variables(dict[str, Any]):
-    """A `NodeState`; doubles: the entries of the disk that are its store, or the very container of
-    the attribute with their name.
+    """A `NodeState` that also records which of its entries are aliases.
+
+    `doubles` names the disk entries that are the same object as the node's store, or as the
+    attribute of the same name.
     """
 
     doubles: Container[str] = ()
 
 
 def state_of(node: Node, has_members: bool, is_whole: bool) -> NodeState:
-    """Return the attributes, the disk and the store of `node`; of containers only the sizes, unless
-    `is_whole`.
+    """Return a snapshot of a node's attributes and disk.
+
+    If `is_whole` is true, containers are copied and the store is included. Otherwise only the sizes
+    of containers are recorded, under names such as `len(log)`.
     """
     values = {name: one for name, one in vars(node).items() if not callable(one)}
-    doubles = {}  # by entry, the name that stands for it
+    doubles = {}  # Maps a disk entry to the variable that is the same object.
     for key, one in node.disk.items():
         values[entry := f"disk[{describe(key)}]"] = one
         if one is node.store:
@@ -64,7 +68,7 @@ def state_of(node: Node, has_members: bool, is_whole: bool) -> NodeState:
     if has_members:
         values["members"] = node.members
     if is_whole:
-        # `WatchedStore` counts a lookup as a part in an operation, but not `items`.
+        # `WatchedStore` counts a lookup as taking part in an operation. `dict.items` avoids that.
         values["store"] = dict(dict.items(node.store))
         state = _Variables({n: copy_value(one) for n, one in values.items() if n not in doubles})
         state.update({entry: state[name] for entry, name in doubles.items()})
@@ -78,12 +82,15 @@ def state_of(node: Node, has_members: bool, is_whole: bool) -> NodeState:
 
 
 def is_double(state: NodeState, name: str) -> bool:
-    """Return whether another value of `state` says all about the one with this name."""
+    """Return whether `name` is a disk entry that is only an alias of another variable."""
     return isinstance(state, _Variables) and name in state.doubles
 
 
 def copy_value(value: Any, depth: int = _DEPTH) -> Any:
-    """Return a copy that no later change of `value` reaches, and that shows the same."""
+    """Return a snapshot of `value` for display and comparison, unaffected by later changes.
+
+    Nodes, and anything nested deeper than `depth` levels, are replaced by "…".
+    """
     if type(value) in _SCALARS:
         return value
     if not depth or isinstance(value, Node):
@@ -101,17 +108,17 @@ def copy_value(value: Any, depth: int = _DEPTH) -> Any:
 
 
 def show(value: object) -> str:
-    """Return a value as explanations show it."""
+    """Return a value as short text for an explanation."""
     return shorten(describe(value, room=SHOWN_CHARACTERS))
 
 
 def is_word(value: object) -> bool:
-    """Return whether a copied value is a text or a member of an enum, as roles are."""
+    """Return whether a copied value is a string or an enum member, as a node's role usually is."""
     return isinstance(value, str) or (isinstance(value, _Shown) and value.text.isidentifier())
 
 
 def differences(old: NodeState, new: NodeState) -> Iterator[StateChange]:
-    """Yield what has changed, without what two containers have in common."""
+    """Yield the changes between two snapshots. For containers, only the changed parts are given."""
     for name in {**old, **new}:
         if not (is_double(new, name) and (is_double(old, name) or name not in old)):
             yield from _entry(name, "", old, new, name)
@@ -143,7 +150,8 @@ def _compare(name: str, entry: str, old: Any, new: Any) -> Iterator[StateChange]
             yield StateChange("added", name, entry, new=_elements(sorted(added, key=describe)))
     elif isinstance(old, list) and isinstance(new, list):
         yield _compare_lists(name, entry, old, new)
-    elif show(old) != show(new) or describe(old) != describe(new):  # NaN differs from itself
+    # Compare the texts, because NaN is not equal to itself.
+    elif show(old) != show(new) or describe(old) != describe(new):
         yield StateChange("changed", name, entry, show(old), show(new))
 
 

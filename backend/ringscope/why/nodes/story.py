@@ -1,7 +1,8 @@
-"""The story of a wrong answer, a false claim or a stuck peer: a dozen calls out of a whole run.
+"""Select about a dozen handler calls of a run that explain a violation: its *story*.
 
-It shows where the violation surfaced, what it contradicts, and the calls that `suspects` ranks
-highest.  Nothing here knows the protocol, so a suspect is a place to look at, and no verdict.
+The violation is a wrong answer, a false invariant or a stuck peer. The story shows where it
+surfaced, what it contradicts, and the calls that `suspects` ranks highest. This code knows nothing
+about the protocol, so a suspect is only a hint about where to look.
 """
 
 from collections import defaultdict
@@ -25,23 +26,26 @@ from ringscope.why.nodes.handler_steps import call_fact, group_step
 from ringscope.why.nodes.state import is_double, show
 from ringscope.why.nodes.suspects import Ranking, compaction, losses, stem, unusual
 
-#: The steps about calls in a story, and those of them that may be marked as suspects.
+#: The most steps about calls in a story, and the most of them that are marked as suspects.
 STEPS, SUSPECTS = 12, 3
-#: A story looks back so many ticks times peers, but at least `_MIN_TICKS`.
+#: A story looks back `_PEER_TICKS` ticks divided by the number of peers, but at least `_MIN_TICKS`.
 _PEER_TICKS, _MIN_TICKS = 4_000, 40
-#: In a larger group only the variables of the peers that show the violation are compared.
+#: With more peers than this, only the peers that show the violation are recorded in detail.
 _ALL_DETAILED = 30
-#: Own values that a call is shown with, and the characters that one may have.
+#: The most variables that are shown with a call, and the most characters in the value of each.
 _KEPT, _KEPT_LENGTH = 4, 40
 
 
 def story_ticks(rerun: Rerun, last: int) -> range:
-    """Return the ticks that a story which ends in tick `last` is made from."""
+    """Return the range of ticks to record for an explanation that ends in tick `last`."""
     return range(max(0, last - max(_MIN_TICKS, _PEER_TICKS // rerun.scenario.peers)), last + 1)
 
 
 def record_story(rerun: Rerun, ticks: Collection[int], peers: Collection[int]) -> HandlerTracker:
-    """Play the run once more, and return its calls in `ticks`; peers: those that matter most."""
+    """Compute the run again, and record the handler calls in `ticks` with their lines.
+
+    In a large group, variables and lines are recorded in detail only for `peers`.
+    """
     size = rerun.scenario.peers
     detailed = range(2 * _ALL_DETAILED) if size <= _ALL_DETAILED else peers
     handlers = HandlerTracker(ticks, detailed, with_lines=True)
@@ -50,12 +54,17 @@ def record_story(rerun: Rerun, ticks: Collection[int], peers: Collection[int]) -
 
 
 class Story:
-    """Chooses the steps among `calls`, which are in order.
+    """Selects the few handler calls that an explanation of a violation shows as steps.
 
-    symptoms: the calls in which the violation shows, the most important first.
-    written: texts of the values that should not have been lost.
-    is_stuck: something did not happen, so calls that did nothing count more.
-    aside: calls that have nothing to do with it.
+    Add the essential calls with the `show` methods. Then `steps` fills the remaining slots with the
+    highest-ranked calls.
+
+    Args:
+        calls: All candidate calls, in order.
+        symptoms: The calls in which the violation becomes visible, the most important first.
+        written: The displayed values that should not have been lost.
+        is_stuck: Whether something failed to happen. Then calls that sent nothing rank higher.
+        aside: Calls that are unrelated to the violation, and so are not ranked.
     """
 
     def __init__(
@@ -72,16 +81,17 @@ class Story:
         self._by_tick: dict[int, list[HandlerCall]] = defaultdict(list)
         for call in calls:
             self._by_tick[call.tick].append(call)
-        self._shown: dict[HandlerCall, list[HandlerCall]] = {}  # the peers that did the same
+        # Maps each selected call to the calls of all peers that did the same in that tick.
+        self._shown: dict[HandlerCall, list[HandlerCall]] = {}
         self._missed: list[SentMessage] = []
 
     @property
     def calls(self) -> list[HandlerCall]:
-        """The calls that have a step."""
+        """The calls that have been selected as steps so far."""
         return [call for some in self._shown.values() for call in some]
 
     def show(self, calls: Iterable[HandlerCall | None], most: int = STEPS) -> None:
-        """Add up to `most` steps for the first of these calls that have none yet."""
+        """Select the first `most` of these calls that are not selected yet, if slots are left."""
         end = min(STEPS, len(self._shown) + most)
         for call in calls:
             if len(self._shown) >= end:
@@ -91,11 +101,15 @@ class Story:
                 self._ranking.count_as_told(call)
 
     def show_best(self, calls: Iterable[HandlerCall], most: int) -> None:
-        """Add up to `most` steps for the most unusual of these calls."""
+        """Select up to `most` of these calls as steps, the highest-ranked first."""
         self.show(self._ranking.best_of(calls), most)
 
     def show_causes(self, roots: Collection[Incident], causes: CauseTracker, until: int) -> None:
-        """Add steps for calls that the `roots` led to, and for one whose message they stopped."""
+        """Select calls that show the effect of the root causes.
+
+        These are up to two calls that a root cause triggered or delayed, and one call whose message
+        a root cause blocked, unless such a call is already selected.
+        """
         calls = [call for some in self._by_tick.values() for call in some]
         self.show_best(_hit_by(calls, roots, causes), 2)
         self._missed = _missed_by(calls, roots, causes, until)
@@ -104,12 +118,12 @@ class Story:
 
     @property
     def missed(self) -> list[TracedMessage]:
-        """The messages of its steps that a root cause stopped."""
+        """The messages that selected calls sent and that a root cause blocked."""
         shown = {*self.calls}
         return [one.traced for one in self._missed if one.sender in shown]
 
     def steps(self) -> list[ExplanationStep]:
-        """Fill the story with suspects, and return its steps in order."""
+        """Fill the remaining slots with the highest-ranked calls, and return all steps in order."""
         suspects = [one for one in self._ranking.first(SUSPECTS) if one.is_handler]
         room = STEPS - len(self._shown)
         self.show(suspects)
@@ -128,20 +142,23 @@ class Story:
         return steps
 
     def _fact(self, call: HandlerCall) -> HandlerRan:
-        """Return what a call did, its losses first; timers are news only if it did nothing else."""
+        """Return the fact for a call, with the changes that lost data listed first.
+
+        Timers are mentioned only if the call did nothing else.
+        """
         fact, lost = call_fact(call, self._operations), losses(call)
         if not (fact.changes or fact.sendings or fact.answers):
             return _with_timers(fact, call)
         first = [*lost, *compaction(call)]
         changes = (
-            # What a handler is done with has been shown when it was set.
+            # Omit the long value of a routine deletion. It was shown when it was set.
             replace(one, old="") if one not in lost and _deletes_much(one) else one
             for one in sorted(fact.changes, key=lambda one: one not in first)
         )
         return replace(fact, changes=tuple(changes))
 
     def _alike(self, call: HandlerCall) -> list[HandlerCall]:
-        """Return the calls of its tick, one for each peer, that did the same as `call`."""
+        """Return `call` and the calls of other peers that did the same in the same tick."""
         fact = replace(call_fact(call), peers=())
         same = {
             one.peer: one
@@ -153,9 +170,10 @@ class Story:
 
 
 def place_of(call: HandlerCall, name: str = "") -> str:
-    """Return the function and the line in which a call changed the value `name`.
+    """Return the code location where a call changed the variable `name`: `handler, file:line`.
 
-    Without a name, that is the line of its most unusual effect, or else of its last test.
+    Without a name, pick the line of the call's most unusual effect, or else its last condition. If
+    no lines were recorded, return only the handler's name, or "" for a program's step.
     """
     line = _deciding_line(call, name)
     if line is None:
@@ -166,15 +184,18 @@ def place_of(call: HandlerCall, name: str = "") -> str:
 
 
 def behind(call: HandlerCall | None, most: int) -> Iterator[HandlerCall]:
-    """Yield up to `most` calls whose messages led to `call`, the nearest first."""
+    """Yield up to `most` calls of the message chain that led to `call`, the nearest first."""
     return islice(call.chain(0), 1, most + 1) if call else iter(())
 
 
 def _hit_by(
     calls: Iterable[HandlerCall], roots: Collection[Incident], causes: CauseTracker
 ) -> Iterator[HandlerCall]:
-    """Yield the calls for a restart among the `roots`, or for a message that one of them delayed or
-    duplicated, or that a peer sent as it crashed.
+    """Yield the calls that a root cause triggered or affected.
+
+    Such a call is a restart among `roots`, or handles a message that a root cause delayed or that a
+    peer sent just as it crashed. If any root cause is a lasting fault, every call that handles a
+    duplicate counts too.
     """
     last_words = {(one.peer, one.began, one.within.kind) for one in roots if one.within}
     restarts = {(one.peer, one.began) for one in roots if one.kind == "returned"}
@@ -194,7 +215,7 @@ def _hit_by(
 def _missed_by(
     calls: Iterable[HandlerCall], roots: Collection[Incident], causes: CauseTracker, until: int
 ) -> list[SentMessage]:
-    """Return the messages of these calls that one of the `roots` kept from their handlers."""
+    """Return the messages of these calls that a root cause kept from being handled by `until`."""
     sent = [one for call in calls for one in call.sent] if roots else []
     return [
         one
@@ -218,7 +239,7 @@ def _deciding_line(call: HandlerCall, name: str) -> CodeLine | None:
     for word in changed:
         writing = [one for one in call.lines if one.mentions.writes and word in one.mentions.words]
         if writing:
-            # A property that only stores its value tells less than the line that used it.
+            # Prefer the line that assigns to a property over the line inside its setter.
             return next((one for one in writing if one.code.co_name != word), writing[0])
     doing = {"reply", "refuse", *(one.traced.kind for one in call.sent), *changed}
     acting = (one for one in call.lines if one.mentions.words & doing)
@@ -227,10 +248,11 @@ def _deciding_line(call: HandlerCall, name: str) -> CodeLine | None:
 
 
 def _kept(call: HandlerCall) -> tuple[tuple[str, str], ...]:
-    """Return the plain own values that tell most about a call, and that its changes do not show.
+    """Return (name, value before the call) for the few variables that best explain a call.
 
-    First come those that differ from the field of their name, since a missing test of these is a
-    common bug; then those that it tested.
+    First come variables that differ from the message field of the same name, since a missing
+    comparison of these is a common bug. Then come variables that the call tested. Long values, and
+    values that the call's changes already show, are left out.
     """
     if call.is_restart:
         return ()
@@ -238,7 +260,8 @@ def _kept(call: HandlerCall) -> tuple[tuple[str, str], ...]:
     tests = {one.mentions for one in call.lines if one.mentions.tests}
     changed = {one.name for one in call.changes}
     replaced = {one.name for one in call.changes if one.how == "changed" and not one.entry}
-    ranked: dict[tuple[str, str], tuple[int, str]] = {}  # a copy on the disk counts once
+    # Keyed by (base name, value), so that a variable and its copy on the disk count once.
+    ranked: dict[tuple[str, str], tuple[int, str]] = {}
     for name, value in call.before.items():
         word, shown = stem(name), show(value)
         if name in replaced or len(shown) > _KEPT_LENGTH or is_double(call.before, name):

@@ -1,4 +1,8 @@
-"""Which calls of a run are unusual, and near to a violation; from that one run alone."""
+"""Rank the handler calls of a run by how likely they are to explain a violation.
+
+A call scores higher if the violation depends on it, and if it is unusual, for example because it
+lost data or acted on an old message. Only the failing run is used, with no reference run.
+"""
 
 import re
 from collections import Counter, defaultdict
@@ -12,45 +16,50 @@ from ringscope.why.nodes.handler_calls import HandlerCall
 from ringscope.why.nodes.handler_steps import store_changes
 from ringscope.why.nodes.state import is_word, show
 
-#: What each trait of a call adds to its score; set by hand.
+#: What each trait of a call adds to its score. The weights are heuristic, not fitted.
 WEIGHTS = {
-    "near": 1.5,  # the violation depends on it, the more the more directly
+    "near": 1.5,  # The violation depends on the call. A closer dependency scores more.
     "recent": 1.0,
-    "rare": 1.0,  # few calls took its way through the code
+    "rare": 1.0,  # Few calls took the same path through the code.
     "loses": 0.7,
-    "loses-write": 2.0,  # what it lost is a value that the violation is about
-    "odd": 1.0,  # it acted on a message that came late or twice
-    "stale": 1.0,  # it acted on a field that is less than its own value of that name
+    "loses-write": 2.0,  # The call lost a value that the violation is about.
+    "odd": 1.0,  # The call acted on a late or duplicated message.
+    "stale": 1.0,  # A message field was lower than the peer's variable of that name.
     "restart": 1.0,
     "role": 0.3,
     "idle": -0.5,
-    "idle-stuck": 0.7,  # it sent nothing, and something is awaited
-    "timer-ends": 0.5,  # it is a timer that set no further one, and something is awaited
-    # A story should show many different things, so these depend on the calls that it has already.
+    "idle-stuck": 0.7,  # The call sent nothing, and the run is stuck.
+    "timer-ends": 0.5,  # A timer call set no new timer, and the run is stuck.
+    # A story should show a variety of calls, so these depend on the calls that are already
+    # selected.
     "same-path": -2.0,
     "same-handler": -0.4,
     "new-lines": 0.5,
 }
-#: A loss counts less if more calls than these take its way through the code: it is housekeeping.
+#: If more calls than this take the same code path, their losses are probably housekeeping and count
+#: less.
 _ROUTINE = 4
 
 
 @lru_cache(maxsize=4096)
 def stem(name: str) -> str:
-    """Return the word by which code reaches a value: `term` for `disk['term']` or `len(term)`."""
+    """Return the base name of a variable: `term` for `disk['term']` or `len(term)`."""
     words: list[str] = re.findall(r"[^\W\d]\w*", name) or [name]
     return words[1] if words[0] in ("disk", "len") and len(words) > 1 else words[0]
 
 
 def losses(call: HandlerCall) -> list[StateChange]:
-    """Return the changes by which a call forgot something, or took a number back."""
+    """Return the changes in which a call removed data or lowered a value.
+
+    Log compaction does not count. Nor does deleting an entry whose key the handler received.
+    """
     given = [f"[{one!r}]" for one in _given(call).values() if isinstance(one, int | str)]
     compacted, lowered = compaction(call), {*_lowered(call)}
     return [
         one
         for one in (*call.changes, *store_changes(call))
         if one not in compacted
-        # An entry that a handler was called for is done with, and not lost.
+        # If the handler received the entry's key, it has probably finished with that entry.
         if (one.how == "deleted" and not one.entry.endswith(tuple(given)))
         or one.how in ("cut", "replaced", "removed", "dropped")
         or (one.how == "changed" and one.name + one.entry in lowered)
@@ -58,9 +67,10 @@ def losses(call: HandlerCall) -> list[StateChange]:
 
 
 def compaction(call: HandlerCall) -> list[StateChange]:
-    """Return the removal of the first entries of a list, and a number that grew by their count.
+    """Return the two changes of a log compaction in this call, or [] if there is none.
 
-    That is how a log is compacted, so nothing need be lost.
+    A compaction removes several entries from the start of a list, and increases a number by their
+    count. It does not count as a loss of data.
     """
     for cut in call.changes:
         if cut.how == "cut" and not (cut.entry or call.is_restart):
@@ -73,9 +83,9 @@ def compaction(call: HandlerCall) -> list[StateChange]:
 
 
 def _lowered(call: HandlerCall) -> Iterator[str]:
-    """Yield the places whose value became less.
+    """Yield the variables and dict entries whose value the call decreased.
 
-    Of the entries of a dict only tuples count, as with a version; numbers are often counters.
+    In a dict only tuples count, such as versions, because numbers there are often counters.
     """
     for name in {one.name for one in call.changes if one.how == "changed"}:
         old, new = call.before[name], call.after[name]
@@ -104,14 +114,15 @@ def _given(call: HandlerCall) -> dict[str, object]:
 
 
 def unusual(call: HandlerCall) -> Unusual | None:
-    """Return why a call that ranks high is marked as a suspect; None if it is not.
+    """Return the reasons to mark a high-ranking call as suspicious, or None if there are none.
 
-    Each reason points at the faulty line of planted bugs more often than not.  A late message, a
-    loss, a rare way through the code or mere dependence does not, so these only choose the steps.
+    In tests with planted bugs, each of these reasons pointed at the faulty line more often than
+    not. A late message, a loss, a rare code path or a mere dependency did not, so those traits only
+    affect the ranking.
     """
     acts = _acts(call)
     field = _stale_field(call) if acts else ""
-    # Only a version in a dict counts: a lower plain number is mostly the id of another peer.
+    # Only a version in a dict counts. A plain number that decreases is usually a peer's id.
     lowered = (one for one in losses(call) if one.how == "changed" and one.entry)
     place = "" if call.is_restart else next((one.name + one.entry for one in lowered), "")
     found: dict[Oddity, object] = {
@@ -125,7 +136,10 @@ def unusual(call: HandlerCall) -> Unusual | None:
 
 
 class Ranking:
-    """Scores `calls`, which are in order; the other parameters are those of `Story`."""
+    """Scores handler calls by how likely they are to explain a violation.
+
+    `calls` must be in order. See `Story` for the other arguments.
+    """
 
     def __init__(
         self,
@@ -149,25 +163,32 @@ class Ranking:
         self._told: list[HandlerCall] = []
 
     def first(self, most: int) -> list[HandlerCall]:
-        """Return the `most` most unusual calls, which took different ways through the code."""
+        """Return the `most` highest-scoring calls, preferring calls with different code paths."""
         found: list[HandlerCall] = []
         while len(found) < most and (best := self._best(self._scores, found)):
             found.append(best)
         return found
 
     def count_as_told(self, call: HandlerCall) -> None:
-        """Let calls like this one count less from now on."""
+        """Record that `call` is shown in the explanation, so that similar calls score lower."""
         self._told.append(call)
 
     def best_of(self, calls: Iterable[HandlerCall]) -> Iterator[HandlerCall]:
-        """Yield `calls`, each time the one that adds most to those that have been told."""
+        """Yield the calls that are not shown yet, the highest score first.
+
+        The scores are updated before each item, so calls like those already shown move down.
+        """
         rest = {one: None for one in calls if one in self._scores}
         while best := self._best(rest, self._told):
             del rest[best]
             yield best
 
     def untold(self) -> Iterator[HandlerCall]:
-        """Yield `best_of` all calls, until a timer does nothing in a way that has been told."""
+        """Yield all calls that are not shown yet, the highest score first.
+
+        Stops at the first call that handled no message, had no effect, and took the same code path
+        as a call that is already shown.
+        """
         for call in self.best_of(self._scores):
             told = (self._paths.get(one) for one in self._told)
             if not (call.handled or _acts(call)) and self._paths[call] in told:
@@ -175,7 +196,7 @@ class Ranking:
             yield call
 
     def writer_of_loss(self, call: HandlerCall) -> HandlerCall | None:
-        """Return the call that had last changed what `call` lost."""
+        """Return the last earlier call that changed a variable in which `call` lost data."""
         writers = self._writers.get(call, {})
         return next((writers[one.name] for one in losses(call) if one.name in writers), None)
 
@@ -197,7 +218,11 @@ class Ranking:
     def _slice(
         self, calls: Sequence[HandlerCall], symptoms: Sequence[HandlerCall]
     ) -> dict[HandlerCall, int]:
-        """Return the calls that the symptoms depend on by values and messages, with distances."""
+        """Return the calls that the symptoms depend on, each with its distance in dependencies.
+
+        A call depends on the sender of its message, the call that set its timer, and the last
+        writer of each variable that it mentions. This also fills `_writers`.
+        """
         writers: dict[int, dict[str, HandlerCall]] = defaultdict(dict)
         for call in calls:
             self._writers[call] = writers[call.peer]
@@ -241,7 +266,10 @@ class Ranking:
 
 
 def _stale_field(call: HandlerCall) -> str:
-    """Return a field of its message that is less than the peer's own value of that name, if any."""
+    """Return the name of a message field that is lower than the peer's variable of that name.
+
+    Returns an empty string if there is none.
+    """
     own = {stem(name): value for name, value in call.before.items()}
     for name, value in _given(call).items() if call.handled else ():
         if type(value) in (int, tuple) and type(own.get(name)) is type(value):

@@ -1,4 +1,4 @@
-"""What a peer that is stuck waits for."""
+"""Describe what a stuck peer is waiting for."""
 
 from collections.abc import Iterator
 
@@ -10,9 +10,13 @@ from ringscope.why.nodes.handler_calls import HandlerTracker
 def waiting_step(
     handlers: HandlerTracker, peer: int, since: int, last: int
 ) -> Iterator[ExplanationStep]:
-    """Yield who has not replied to what `peer` last sent from tick `since` on, and its timers."""
+    """Yield one step on what `peer` is waiting for after tick `last`, unless it is down.
+
+    The step lists the peer's timers, and the peers that have not replied to the last message that
+    it sent in or after tick `since`.
+    """
     if (timers := handlers.timers.get((last, peer))) is None:
-        return  # it is down
+        return  # The peer is down.
     own = [one for one in handlers.calls(since, last) if one.peer == peer]
     # A reply takes two ticks, so none can be missing for the newest messages.
     asking = next((one for one in reversed(own) if one.sent and one.tick < last - 1), None)

@@ -1,1 +1,6 @@
-"""What only the built-in store has to explain: rounds, replies and copies."""
+"""Explain operations on the built-in store by their rounds, replies and copies.
+
+Start with `rounds`, which records the rounds of an operation, and `store_outcome`, which builds the
+explanation. `failure` covers refusals, `missing_replies` covers timeouts and slow operations, and
+`missed_write` covers wrong answers.
+"""

@@ -1,4 +1,4 @@
-"""Why an operation failed: the newest copy of its key did not allow it."""
+"""Explain why the store refused an operation: the state of its key did not allow it."""
 
 from typing import NamedTuple
 
@@ -12,8 +12,10 @@ from ringscope.why.traced_operation import TracedOperation
 
 
 class FailureReason(NamedTuple):
-    """One reason why an operation failed: what a client had done or never done, or that a replica
-    had no copy.  incident: what had emptied the memory of that replica, if it was empty.
+    """One reason for a refusal: an earlier operation, a key never written, or a missing copy.
+
+    If a replica had no copy because its memory was empty, `incident` is the crash, leave or start
+    that emptied it.
     """
 
     fact: KeyInTheWay | NeverWritten | ReplicasEmpty
@@ -21,7 +23,11 @@ class FailureReason(NamedTuple):
 
 
 def failure_reasons(traced: TracedOperation) -> list[FailureReason]:
-    """Return who wrote the newest copy that did not allow it, or why replicas had no copy."""
+    """Return the reasons why the store refused an operation.
+
+    The reason is the write whose copy did not allow the operation, or that the key was never
+    written. Otherwise there is one reason for each replica that wrongly had no copy.
+    """
     started, last = traced.started, traced.rounds[-1]
     if isinstance(last.message, WriteRequest):
         return [_written_before(traced, last.message.copy)]
@@ -37,7 +43,7 @@ def failure_reasons(traced: TracedOperation) -> list[FailureReason]:
     if not any(event.value is not None for event in traced.stored):
         return [FailureReason(NeverWritten(started.tick, (), started.key))]
     newest = max(traced.stored, key=lambda event: event.version)
-    if newest.value is None:  # even if all tombstones are gone
+    if newest.value is None:  # The key was deleted, even if no tombstone is left.
         return [_written_before(traced, Copy(newest.version, None))]
     return [_no_copy(traced, replica, replies[replica].message.tick) for replica in preventing]
 
@@ -47,7 +53,7 @@ def _value(copy: Copy | None) -> str | None:
 
 
 def _written_before(traced: TracedOperation, copy: Copy) -> FailureReason:
-    """Return which operation had deleted the key, created it, or written a value in the way."""
+    """Return the reason that names the earlier delete, create or update behind `copy`."""
     started, value = traced.started, copy.value
     state: KeyState = "absent" if value is None else "differs"
     if value is not None and not OPERATIONS[started.kind].compares:
@@ -60,7 +66,7 @@ def _written_before(traced: TracedOperation, copy: Copy) -> FailureReason:
 
 
 def _no_copy(traced: TracedOperation, replica: int, tick: int) -> FailureReason:
-    """Return why a replica that replied in `tick` had no copy, though there is or was one."""
+    """Return why a replica that replied in `tick` had no copy, although the key was written."""
     copies = traced.copies[tick - 1].items()
     holders = tuple(sorted(peer for peer, copy in copies if copy.value is not None))
     about = tick, (replica,), traced.started.key, holders

@@ -1,4 +1,8 @@
-"""Why an answer was wrong: which replicas missed a write, and which copied from them."""
+"""Explain a wrong answer of the built-in store by the write that it failed to reflect.
+
+For each replica that replied, we find out whether it never got the write or lost it again. If it
+copied its value from another peer, we continue with that peer.
+"""
 
 from collections.abc import Iterator
 from functools import partial
@@ -36,19 +40,22 @@ from ringscope.why.facts.store import (
 from ringscope.why.store.repairs import find_repair
 from ringscope.why.traced_operation import TracedOperation
 
-#: The messages in which peers pass on their copies.
+#: The message types in which peers transfer copies to each other.
 CARRIERS = (Transfer, HandOverReply, Relay, LeaveTransfer)
 
 
 class _Link(NamedTuple):
-    """A step of the chain, about one peer."""
+    """One fact in the chain from the write to the wrong answer, with its messages."""
 
     fact: CopyObtained | CopyRepaired | DecidedEarly | WriteLost | WriteMissed
     messages: tuple[TracedMessage, ...] = ()
 
 
 def find_missed_write(traced: TracedOperation, wrong: WrongAnswer) -> "MissedWrite | None":
-    """Return the write that another client knew of, and this one did not; None: there is none."""
+    """Find the write that a wrong answer should have reflected, or return None if there is none.
+
+    This is a write that one of the contradicted operations made or observed.
+    """
     for other in reversed(wrong.others):
         if writes := [one for one in traced.stored if one.cause == "write" and _shows(other, one)]:
             return MissedWrite(traced, max(writes, key=lambda one: one.version))
@@ -56,7 +63,7 @@ def find_missed_write(traced: TracedOperation, wrong: WrongAnswer) -> "MissedWri
 
 
 def _shows(call: Call, write: CopyStored) -> bool:
-    """Return whether the result of `call` can stem from `write`."""
+    """Return whether `call` made `write`, or has a result that can come from `write`."""
     if not call.observes:
         return write.version[1] == call.transaction
     if write.tick > (call.ended or 0):
@@ -67,9 +74,9 @@ def _shows(call: Call, write: CopyStored) -> bool:
 
 
 class MissedWrite:
-    """Follows the replies to an operation back to where a write went missing.
+    """Traces the replies to an operation back to where an earlier write went missing.
 
-    incidents: those that the chain shows; candidates for its root causes.
+    `incidents` lists the incidents found along the way, which are candidates for root causes.
     """
 
     def __init__(self, traced: TracedOperation, write: CopyStored) -> None:
@@ -78,11 +85,12 @@ class MissedWrite:
         self._copy = Copy(write.version, write.value)
         self._writer = traced.run.operations[write.version[1]]
         self._messages = [*self._messages_about_key()]
-        self._repairs: dict[Version, CopyRepaired | None] = {}  # each costs a rerun
+        # Cached, because each lookup costs a rerun.
+        self._repairs: dict[Version, CopyRepaired | None] = {}
         self._links = [*self._chain()]
 
     def steps(self) -> Iterator[ExplanationStep]:
-        """Yield the write, then the chain in order of time."""
+        """Yield a step for the write, then steps on how peers missed or lost it, in time order."""
         stored = [one for one in self._traced.stored if self._is_write(one)]
         peers = sorted({one.peer for one in stored if one.cause == "write"})
         writer, copy = self._writer, self._copy
@@ -91,7 +99,7 @@ class MissedWrite:
         about = writer.transaction, writer.key, copy.value, small
         yield new_step(WriteStored(stored[0].tick, peers, *about))
         links = sorted(self._links, key=lambda link: (link.fact.tick, link.fact.peers))
-        # Several replies can lead back to the same miss, which is told once.
+        # Several replies can lead back to the same fact, which should appear only once.
         links = [*{link.fact.text: link for link in links}.values()]
         for fact in merged(link.fact for link in links):
             alike = (one for one in links if replace(one.fact, peers=fact.peers) == fact)
@@ -100,7 +108,7 @@ class MissedWrite:
             yield new_step(fact, part, messages.values())
 
     def unlisted_holders(self) -> Iterator[HoldersUnlisted]:
-        """Yield that the coordinator listed none of the peers with the write, if that is so."""
+        """Yield a fact if none of the peers that had the write was in the coordinator's list."""
         traced, started = self._traced, self._traced.started
         copies = {**traced.copies[started.tick], **traced.disks_at_start}
         holders = sorted(peer for peer, copy in copies.items() if copy == self._copy)
@@ -110,12 +118,12 @@ class MissedWrite:
             yield HoldersUnlisted(started.tick, (started.coordinator,), *about)
 
     def _chain(self) -> Iterator[_Link]:
-        """Yield why the replicas that replied lacked the write, and what became of its holders."""
+        """Yield why the replying replicas lacked the write, and how its other holders lost it."""
         traced, started = self._traced, self._traced.started
         query = next((one for one in reversed(traced.rounds) if one.is_query), None)
         replies = query.counted_replies() if query else {}
         tick = query.until if query else started.tick
-        if len(replies) < started.quorum:  # only a buggy store does that
+        if len(replies) < started.quorum:  # Only a buggy store decides without a quorum.
             about = started.transaction, len(replies), started.quorum
             yield _Link(DecidedEarly(tick, (started.coordinator,), *about))
         for replica, (message, reply) in replies.items():
@@ -126,7 +134,7 @@ class MissedWrite:
                 yield from self._follow(one.peer, None, tick)
 
     def _messages_about_key(self) -> Iterator[tuple[TracedMessage, StoreMessage]]:
-        """Yield the messages about the key from the start of the write on, with their contents."""
+        """Rerun from the write's start, and yield each message about the key with its content."""
         run, key = self._traced.run, self._writer.key
 
         def select(event: MessagesSent) -> list[int]:
@@ -143,7 +151,10 @@ class MissedWrite:
         return event.version == self._copy.version
 
     def _follow(self, peer: int, copy: Copy | None, tick: int) -> Iterator[_Link]:
-        """Yield why `peer` had `copy` in `tick`, and not the write."""
+        """Yield the facts that explain why `peer` had `copy` in `tick` instead of the write.
+
+        The peer's last stop and start are added to `incidents`.
+        """
         if copy is not None and copy.value == self._copy.value:
             return
         stored = [one for one in self._traced.stored if one.peer == peer and one.tick <= tick]
@@ -157,7 +168,7 @@ class MissedWrite:
             yield from self._copied(got[-1], copy)
 
     def _lost(self, had: CopyStored, stored: list[CopyStored], until: int) -> Iterator[_Link]:
-        """Yield what first took the write from a peer that had it."""
+        """Yield the first crash, leave, drop or overwrite that took the write from a peer."""
         peers, copy = (had.peer,), (had.key, had.value)
         ends = [
             WriteLost(one.began, peers, *copy, "crashed" if one.kind == "crashed" else "left")
@@ -213,7 +224,10 @@ class MissedWrite:
         yield _Link(fact, own)
 
     def _copied(self, got: CopyStored, copy: Copy) -> Iterator[_Link]:
-        """Yield where a peer got another copy from since the write began, and follow its source."""
+        """Yield where a peer got a competing copy from, and continue with the peer that sent it.
+
+        Yields nothing if the peer got the copy before the write began, or from an earlier write.
+        """
         is_earlier_write = got.cause == "write" and copy.version[1] < self._writer.transaction
         if got.tick < self._writer.tick or is_earlier_write:
             return
@@ -231,7 +245,7 @@ class MissedWrite:
     def _find_repair(self, got: CopyStored) -> CopyRepaired | None:
         run = self._traced.run
         if run.by_version.get((got.key, got.version)):
-            return None  # a client's write was written back, with its version
+            return None  # The repair only wrote a client's copy back, with its original version.
         if got.version not in self._repairs:
             self._repairs[got.version] = find_repair(run.rerun, got, run.alternatives.count_work)
         return self._repairs[got.version]

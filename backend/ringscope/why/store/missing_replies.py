@@ -1,4 +1,4 @@
-"""Why the replies of replicas were late, missing, or no confirmation."""
+"""Explain why replicas replied late, did not reply, or rejected a write."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
@@ -28,11 +28,13 @@ from ringscope.why.traced_operation import TracedOperation
 
 
 class MissingReply(NamedTuple):
-    """A reply that did not arrive as fast as it could.
+    """A replica's reply that was delayed, never arrived or did not count.
 
-    in_time: whether it still counted.
-    absence: why the replica was down when it should have received a request, if it was.
-    requests, replies: messages that arrived late or never.
+    Attributes:
+        in_time: Whether a reply still arrived in time to count.
+        absence: The replica's crash or leave, if it was down when a request was due.
+        requests: The requests to the replica that arrived late or never.
+        replies: The replica's replies that arrived late or never.
     """
 
     exchange: ReplicaExchange
@@ -43,7 +45,7 @@ class MissingReply(NamedTuple):
 
 
 def missing_replies(traced: TracedOperation, round_: Round) -> list[MissingReply]:
-    """Return the missing replies of a round, one for each such replica."""
+    """Return an entry for each replica of the round whose reply was late or did not count."""
     counted = round_.counted_replies()
     found = []
     for replica, exchange in round_.exchanges.items():
@@ -75,7 +77,7 @@ def _absence(traced: TracedOperation, requests: Iterable[TracedMessage]) -> Inci
 
 
 def possible_causes(traced: TracedOperation, missing: Iterable[MissingReply]) -> list[Incident]:
-    """Return the incidents that can be behind missing replies."""
+    """Return the incidents that may have caused these replies to be late or missing."""
     found: list[Incident] = []
     incidents, last = traced.incidents, traced.last_tick
     for one in missing:
@@ -88,7 +90,7 @@ def possible_causes(traced: TracedOperation, missing: Iterable[MissingReply]) ->
 
 
 def _involved(replica: int, reason: NoReplyReason) -> set[int]:
-    """Return the peers whose crashes and restarts can be behind the silence of a replica."""
+    """Return the peers whose crashes and restarts may explain why `replica` did not reply."""
     if reason.why == "not-replica":
         return {*reason.named} ^ {*reason.asked}
     return set() if reason.why == "lease" else {replica, *reason.named}
@@ -98,7 +100,7 @@ def _involved(replica: int, reason: NoReplyReason) -> set[int]:
 
 
 def network_steps(traced: TracedOperation, round_: Round) -> Iterator[ExplanationStep]:
-    """Yield steps about requests and replies that arrived late or never, and their fates."""
+    """Yield steps for replicas that were down, and for late or lost requests and replies."""
     started, missing = traced.started, missing_replies(traced, round_)
     about = (started.coordinator,), started.transaction
     if down := [one for one in missing if one.absence]:
@@ -129,9 +131,9 @@ def _replicas(missing: Iterable[MissingReply]) -> tuple[int, ...]:
 
 
 def replica_steps(traced: TracedOperation) -> Iterator[ExplanationStep]:
-    """Yield a step for each reason why replicas did not reply in time, or rejected a copy."""
+    """Yield a step for each reason why replicas sent no reply, or a reply that did not count."""
     number = traced.started.transaction
-    # Reasons that read the same share a step.
+    # Reasons with the same text share one step.
     alike: dict[str, list[ReplicaExchange]] = defaultdict(list)
     facts: dict[str, ReplicasSilent | RepliesUseless] = {}
 

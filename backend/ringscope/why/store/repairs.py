@@ -1,6 +1,6 @@
-"""Find out who repaired a copy, and whose promise made the repair take a new version.
+"""Find out which operation repaired a copy, and whose promise forced a new version.
 
-A repair stores an old value again.  If it has a new version, it can replace a later write, and then
+A repair stores an old value again. If it has a new version, it can replace a later write, and then
 an explanation has to name the operation that caused it.
 """
 
@@ -25,7 +25,11 @@ from ringscope.why.facts.store import CopyRepaired
 
 
 class _RepairQuery(NamedTuple):
-    """A repair's query, and by replica the promise to a client that it overrides."""
+    """The query round of a repair.
+
+    `settles` is true if a replica began the repair without a client. `overridden` maps each replica
+    to the version that it had promised to a client, which the repair overrides.
+    """
 
     settles: bool
     overridden: dict[int, Version]
@@ -34,9 +38,10 @@ class _RepairQuery(NamedTuple):
 def find_repair(
     rerun: Rerun, stored: CopyStored, on_tick: Callable[[ComputedTick], object] | None = None
 ) -> CopyRepaired | None:
-    """Return the repair that made the version of `stored`; None if a client's write made it.
+    """Return a fact about the repair that created the version of the copy `stored`.
 
-    This computes the run again up to that repair, and calls `on_tick` after each tick.
+    Returns None if a client's write created that version, or if no repair is found. This computes
+    the run again up to the repair, and calls `on_tick` after each tick.
     """
     key, copy = stored.key, Copy(stored.version, stored.value)
     queries: dict[Version, _RepairQuery] = {}
@@ -61,7 +66,10 @@ def find_repair(
 def _find_promises(
     cluster: Cluster, query: QueryRequest, earlier: Mapping[Version, _RepairQuery]
 ) -> Iterator[tuple[int, Version]]:
-    """Yield the replicas of `query`, each with the last version that it promised to a client."""
+    """Yield (replica, last version promised to a client) for the replicas with a promise.
+
+    If the promise was to an earlier repair, the version that this repair overrode is used.
+    """
     for peer in query.replicas:
         if promise := cluster.store_node(peer).replica.promises.get(query.key):
             if unfinished := earlier.get(promise.newest):
@@ -77,12 +85,13 @@ def _with_operations(
     operations: Mapping[int, OperationStarted],
     outcomes: Mapping[int, Outcome],
 ) -> CopyRepaired:
-    """Return `fact` with the operation that repairs, and the one whose promise it overrides."""
+    """Add to `fact` the operation that needed the repair, and the write that it overrides."""
     if not (query and query.settles):
         repairer = operations[write.transaction]
         fact = replace(fact, repairer=repairer.transaction, repairer_kind=repairer.kind)
     promise = write.copy.version
-    if not is_repair_version(promise):  # before rules 11, the version does not tell
+    # Before rules 11, the version does not contain the overridden promise.
+    if not is_repair_version(promise):
         overridden = query.overridden if query else {}
         promises = (overridden.get(peer, NO_VERSION) for peer in write.voters)
         promise = max(promises, default=NO_VERSION)

@@ -1,4 +1,4 @@
-"""The rounds of an operation as steps."""
+"""Turn the rounds of an operation into the steps of an explanation."""
 
 from collections import defaultdict
 from collections.abc import Iterator
@@ -17,12 +17,15 @@ from ringscope.why.traced_operation import TracedOperation
 
 
 def round_steps(traced: TracedOperation, part: Part) -> list[ExplanationStep]:
-    """Return the steps of all rounds in order of time; part: of the client's request."""
+    """Return the steps for all rounds of an operation, in order of time.
+
+    `part` is the role of the first step, which is the client's request.
+    """
     rounds, one = traced.rounds, traced.started
     peers, number = (one.coordinator,), one.transaction
     asked = ClientAsked(
         one.tick, peers, number, one.kind, one.key, replicas=one.replicas, quorum=one.quorum,
-        round="query" if rounds[0].is_query else "write",  # only a buggy store begins by writing
+        round="query" if rounds[0].is_query else "write",  # Only a buggy store writes first.
     )  # fmt: skip
     steps = [new_step(asked, part, _received(rounds[0]))]
     for before, round_ in pairwise(rounds):
@@ -38,7 +41,7 @@ def round_steps(traced: TracedOperation, part: Part) -> list[ExplanationStep]:
 
 
 def tally(traced: TracedOperation) -> RoundTally:
-    """Return the replies that counted in the last round."""
+    """Return a fact that compares the replies in the operation's last round with its quorum."""
     last, started = traced.rounds[-1], traced.started
     return RoundTally(
         traced.last_tick,
@@ -62,7 +65,7 @@ def _received(round_: Round) -> list[TracedMessage]:
 
 
 def _reason(before: Round, round_: Round) -> NextRound:
-    """Return why one round followed another."""
+    """Return the reason why the coordinator began `round_` after the round `before`."""
     if [*round_.exchanges] != [*before.exchanges]:
         return "replicas"
     if not round_.is_query:
@@ -80,7 +83,7 @@ def _reason(before: Round, round_: Round) -> NextRound:
 
 
 def _reply_steps(traced: TracedOperation, round_: Round) -> Iterator[ExplanationStep]:
-    """Yield a step for equal replies of the same tick."""
+    """Yield steps for the replies that counted. Equal replies of one tick share a step."""
     alike: dict[ReplicasReplied, list[TracedMessage]] = defaultdict(list)
     number, key = traced.started.transaction, traced.started.key
     for message, reply in round_.counted_replies().values():

@@ -1,6 +1,7 @@
-"""The rounds of an operation: the coordinator's requests, and the reply of each replica.
+"""Reconstruct the rounds of an operation from the messages of a run.
 
-A replica may also receive a request and send no reply; `no_reply_reason` says why.
+In a round, the coordinator sends one request to all replicas and collects their replies. A replica
+may receive a request and send no reply. `no_reply_reason` finds out why.
 """
 
 from collections import defaultdict
@@ -22,10 +23,10 @@ from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.rerun import ComputedTick
 from ringscope.why.facts.store import NoReplyReason
 
-#: What a coordinator sends to all replicas in a round, again until a quorum has replied.
+#: The request that a coordinator sends to all replicas, and repeats until a quorum has replied.
 RoundMessage: TypeAlias = QueryRequest | WriteRequest
 
-#: Ticks of an undisturbed round: one for the requests, one for the replies.
+#: The ticks that a fault-free round takes: one for the requests and one for the replies.
 ROUND_TICKS = 2
 
 
@@ -37,10 +38,13 @@ class DeliveredReply(NamedTuple):
 
 
 class ReplicaExchange:
-    """The messages of a round between the coordinator and one replica.
+    """The messages of one round between the coordinator and one replica.
 
-    requests: all that were sent; received: those that reached the replica while it was up.
-    replies: in order; no_replies: why it did not reply to the requests before the first reply.
+    Attributes:
+        requests: All requests that were sent to the replica.
+        received: The requests that reached the replica while it was up.
+        replies: The replica's replies, in order.
+        no_replies: For each request received before the first reply, why the replica did not reply.
     """
 
     def __init__(self, replica: int) -> None:
@@ -52,14 +56,18 @@ class ReplicaExchange:
 
 
 class Round:
-    """A round from tick `since` to `until`, or as far as it is known.
+    """One query or write round of an operation, from tick `since` to tick `until`.
 
-    exchanges: by replica.
-    all_replies: by replica, those to the whole operation; a late reply may count in the next round.
-    quorum: replies that it needs; a coordinator may raise that of its operation.
-    counts_declines: whether a reply that declines a repair counts, as it does from rules 9 on.
-    discarded: replies that fit the round, but that the coordinator does not count.
-    wait: for whom the store waited when the operation timed out in this round.
+    Attributes:
+        exchanges: The messages of the round, by replica.
+        quorum: The number of replies needed. The coordinator may raise it during the operation.
+        discarded: The replies that match this round, but that the coordinator does not count.
+        wait: The peers that the store was waiting for, if the operation timed out in this round.
+
+    Args:
+        all_replies: The replies to the whole operation, by replica. A late reply may count in the
+            next round.
+        counts_declines: Whether a reply that declines a repair counts, as it does from rules 9 on.
     """
 
     def __init__(
@@ -80,21 +88,21 @@ class Round:
 
     @property
     def is_query(self) -> bool:
-        """Whether it is a query round; otherwise it is a write round."""
+        """Whether this is a query round, as opposed to a write round."""
         return isinstance(self.message, QueryRequest)
 
     @property
     def is_long(self) -> bool:
-        """Whether it took longer than an undisturbed one."""
+        """Whether the round took longer than the two ticks of a fault-free round."""
         return self.until - self.since > ROUND_TICKS
 
     @property
     def is_repair(self) -> bool:
-        """Whether it is the write round of a repair."""
+        """Whether this is the write round of a repair, as opposed to a client's own write."""
         return isinstance(self.message, WriteRequest) and self.message.does is None
 
     def counted_replies(self) -> dict[int, DeliveredReply]:
-        """Return by replica the first reply that counts, if it arrived in time."""
+        """Return each replica's first reply that arrived in time and counts towards the quorum."""
         first = {replica: next(self._counted(replica), None) for replica in self.exchanges}
         return {replica: reply for replica, reply in first.items() if reply}
 
@@ -105,7 +113,7 @@ class Round:
                 yield one
 
     def count_only(self, replicas: Container[int]) -> None:
-        """Discard the replies so far of all but these replicas."""
+        """Mark the replies received so far as discarded, except for those from `replicas`."""
         for other in (replica for replica in self.exchanges if replica not in replicas):
             self.discarded |= {one.message.position for one in self._counted(other)}
 
@@ -116,35 +124,36 @@ class Round:
         )
 
     def accepts(self, reply: Reply) -> bool:
-        """Return whether a reply counts: to this query, or confirming this copy."""
+        """Return whether a reply answers this round's query, or confirms this round's write."""
         if isinstance(self.message, WriteRequest):
             return reply.copy == self.message.copy and not reply.is_contested
         asked = self.message.version
         return reply.asked == asked or (self._counts_declines and reply.asked == declining(asked))
 
     def has_received(self, message: TracedMessage) -> bool:
-        """Return whether a message arrived before the round was over."""
+        """Return whether a message arrived no later than the last tick of this round."""
         return message.arrival is not None and message.arrival <= self.until
 
     def was_immediate(self, message: TracedMessage) -> bool:
-        """Return whether a message arrived in the tick after it was sent, and in time."""
+        """Return whether a message arrived one tick after it was sent, and by the round's end."""
         return message.arrival == message.tick + 1 and self.has_received(message)
 
 
 class RoundTracker:
-    """Collects the rounds of one operation; receives every tick from its start on."""
+    """Collects the rounds of one operation. Call `on_tick` for every tick from its start on."""
 
     def __init__(self, started: OperationStarted) -> None:
         self.rounds: list[Round] = []
         self._started = started
-        self._pending: PendingOperation | None = None  # the coordinator's own record
+        # The coordinator's own record of the operation.
+        self._pending: PendingOperation | None = None
         self._messages = MessageTracker(self._of_operation)
         self._round_of: dict[EventPosition, Round] = {}
         self._last_received: dict[int, Round] = {}  # by replica
         self._replies: dict[int, list[DeliveredReply]] = defaultdict(list)  # by replica
 
     def on_tick(self, tick: ComputedTick) -> None:
-        """Process the next tick."""
+        """Add the operation's messages of this tick to its rounds. The tick must be traced."""
         coordinator = tick.cluster.store_node(self._started.coordinator).coordinator
         running = coordinator.pending.get(self._started.transaction)
         self._pending = running or self._pending
@@ -182,7 +191,8 @@ class RoundTracker:
                 last.wait = _find_wait(tick.cluster, pending.request.replicas, pending.quorum)
 
     def _of_operation(self, event: MessagesSent) -> list[int]:
-        # A replica that settles the copy of this operation uses its number, too.
+        # A replica that repairs this operation's copy uses the same transaction number, so also
+        # check that the coordinator is the sender or the receiver.
         wanted, coordinator = self._started.transaction, self._started.coordinator
         return [
             number
@@ -191,12 +201,12 @@ class RoundTracker:
         ]
 
     def _round(self, message: RoundMessage, tick: ComputedTick) -> Round:
-        """Return the last round if its message and replicas are the same, else a new one."""
+        """Return the last round if it has the same request and replicas, or else add a round."""
         replicas, quorum = self._started.replicas, self._started.quorum
         if self._pending:
             replicas, quorum = self._pending.request.replicas, self._pending.quorum
         if isinstance(message, QueryRequest):
-            # A query that insists repeats its round.
+            # A query with `insists` set is a retry within the same round.
             replicas, message = message.replicas, replace(message, insists=False)
         for last in self.rounds[-1:]:
             if last.message == message and [*last.exchanges] == [*replicas]:
@@ -234,7 +244,7 @@ def no_reply_reason(tick: ComputedTick, replica: int, request: RoundMessage) -> 
 
 
 def _find_wait(cluster: Cluster, replicas: Sequence[int], quorum: int) -> Wait | None:
-    """Return the wait of `replicas` for peers that have crashed; None if there is none."""
+    """Return how `replicas` are waiting for crashed peers, or None if they are not."""
     nodes = [cluster.store_node(peer) for peer in replicas]
     wiped: list[int] = []
     ends_at = None

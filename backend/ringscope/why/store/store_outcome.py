@@ -1,4 +1,4 @@
-"""Why an operation on the built-in store ended as it did, from its rounds."""
+"""Explain the outcome of an operation on the built-in store, from its rounds."""
 
 from collections import Counter
 from collections.abc import Iterator
@@ -31,12 +31,12 @@ from ringscope.why.traced_operation import TracedOperation
 
 
 def running_operation(traced: TracedOperation) -> tuple[OutcomeFact, list[ExplanationStep]]:
-    """Return what an operation that has not ended is waiting for, and its steps so far."""
+    """Return a fact on what an unfinished operation is waiting for, and its steps so far."""
     return tally(traced), round_steps(traced, "root")
 
 
 class StoreOutcome(ExplainedOutcome):
-    """The outcome of an operation on the store, explained by its rounds."""
+    """Explains the outcome of an operation on the built-in store by its rounds."""
 
     @cached_property
     def _missed(self) -> MissedWrite | None:
@@ -44,7 +44,10 @@ class StoreOutcome(ExplainedOutcome):
 
     @cached_property
     def _reasons(self) -> list[FailureReason]:
-        """Why it was refused; a buggy store also reports a failure that no quorum has decided."""
+        """The reasons why the operation was correctly refused. Empty if it was not.
+
+        A buggy store can report a failure without a quorum, which is not such a refusal.
+        """
         ended = self._ended
         is_refused = ended.outcome == "failure" and ended.answered >= self._traced.started.quorum
         return failure_reasons(self._traced) if is_refused and not self.wrong else []
@@ -78,7 +81,10 @@ class StoreOutcome(ExplainedOutcome):
         return [*dict.fromkeys(captions)]
 
     def summary(self) -> OutcomeFact:
-        """Return what decided its outcome; of a failure without a quorum, that there was none."""
+        """Return the one fact that best says what decided the operation's outcome.
+
+        For a failure without a quorum, this is the count of the replies.
+        """
         ended = self._ended
         if ended.outcome == "failure" and ended.answered < self._traced.started.quorum:
             return tally(self._traced)
@@ -113,7 +119,11 @@ class StoreOutcome(ExplainedOutcome):
         return in_order(earlier, round_steps(self._traced, "root" if self._is_plain else "cause"))
 
     def _reason_steps(self) -> Iterator[ExplanationStep]:
-        """Yield what other clients had done; a root only if it succeeds without their operation."""
+        """Yield a step for each reason for a refusal.
+
+        An earlier operation is a root cause only if no fault is, and this operation succeeds
+        without it. A key that was never written is always a root cause.
+        """
         for fact in merged(one.fact for one in self._reasons):
             writer = fact.writer if isinstance(fact, KeyInTheWay) and not self._faults else 0
             line = self._run.calls.actions_of(writer) if writer else None
@@ -121,15 +131,15 @@ class StoreOutcome(ExplainedOutcome):
             yield new_step(fact, "root" if is_root else "cause")
 
     def notes(self) -> list[AnyFact]:
-        """Return also whether a write without success can take effect."""
+        """Return the base notes, plus notes on ignored peers and on the state of a failed write."""
         return [*self.left_out(), *self._write_state(), *super().notes()]
 
     def left_out(self) -> list[AnyFact]:
-        """Return that the store had gone on without the holders of a write that it missed."""
+        """Return a fact if the coordinator listed none of the peers that had the missed write."""
         return [*self._missed.unlisted_holders()] if self._missed else []
 
     def cures(self) -> list[AnyFact]:
-        """Return also for whom the store waited, and what ends that."""
+        """Return suggested fixes for a timeout, including how to end a wait for crashed peers."""
         return [*super().cures(), *self._wait()]
 
     def _wait(self) -> Iterator[StoreWaits]:
@@ -139,7 +149,7 @@ class StoreOutcome(ExplainedOutcome):
             yield StoreWaits(self._ended.tick, wait.awaited, *about)
 
     def _write_state(self) -> Iterator[WriteState]:
-        """Yield whether a write without success can take effect."""
+        """For a write that did not succeed, yield a fact on whether it can still take effect."""
         traced, ended, last = self._traced, self._ended, self._traced.rounds[-1]
         is_undecided = ended.outcome == "failure" and not self._reasons
         if ended.outcome == "success" or is_undecided or not traced.started.writes:
