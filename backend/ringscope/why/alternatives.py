@@ -90,8 +90,8 @@ class CallTracker:
             if self._judged:
                 self._judged.on_event(event)
             if isinstance(event, OperationStarted):
-                found = self.ids[event.transaction] = self._next_id(event)
-                self._transactions[found] = event.transaction
+                request_id = self.ids[event.transaction] = self._next_id(event)
+                self._transactions[request_id] = event.transaction
                 self.calls[event.key][event.transaction] = Call.from_event(event)
                 self._running[event.key][event.transaction] = event.tick
             elif isinstance(event, ActionRejected) and isinstance(event.action, ClientOperation):
@@ -101,8 +101,10 @@ class CallTracker:
                 calls[event.transaction] = calls[event.transaction].completed(event)
                 self._running[event.key].pop(event.transaction, None)
 
-    def _next_id(self, one: OperationStarted | ClientOperation) -> RequestId:
-        request = _Request(one.tick, one.kind, one.key, one.operands, one.value)
+    def _next_id(self, operation: OperationStarted | ClientOperation) -> RequestId:
+        request = _Request(
+            operation.tick, operation.kind, operation.key, operation.operands, operation.value
+        )
         self._requests[request] += 1
         return RequestId(request, self._requests[request] - 1)
 
@@ -195,7 +197,7 @@ class Alternatives:
 
     def with_disks(self, restarts: Actions, wanted: RequestId) -> CallTracker:
         """Rerun with `KEEP` (keep the disk) added to `restarts`, and return the operations."""
-        kept = {one: one.replace(keep=True) for one in restarts}
+        kept = {restart: restart.replace(keep=True) for restart in restarts}
         return self._calls(("KEEP", restarts), wanted, lambda: self._rerun.ticks_with(kept))
 
     def _calls(
@@ -208,8 +210,8 @@ class Alternatives:
         # If a second operation needs this alternative, others will: compute it for all of them.
         waiting = [wanted] if known is None else [*self._wanted]
         calls = self._known[change] = CallTracker(self._rerun.scenario)
-        for place, tick in enumerate(play()):
-            if place == 0:
+        for index, tick in enumerate(play()):
+            if index == 0:
                 self._work_left -= calls.begin_like(self._own_calls, tick.number) / _EVENTS_PER_TICK
             self.count_work(tick)
             calls.on_tick(tick)

@@ -73,10 +73,14 @@ def incident_steps(causes: Sequence[Incident], part: Part = "root") -> Iterator[
     Incidents that differ only in their peer share one step. `part` is the role of the steps.
     """
     leaves = {cause.action for cause in causes if cause.kind == "leaving"}
-    told = [one for one in causes if one.kind != "left" or one.action not in leaves]
+    shown = [
+        incident for incident in causes if incident.kind != "left" or incident.action not in leaves
+    ]
     # A `StepCrash` fault needs no step, because the crash that it causes has one.
-    told = [one for one in told if not isinstance(one.fault, StepCrash)]
-    for fact in merged(fault_fact(one) if one.fault else change_fact(one) for one in told):
+    shown = [incident for incident in shown if not isinstance(incident.fault, StepCrash)]
+    for fact in merged(
+        fault_fact(incident) if incident.fault else change_fact(incident) for incident in shown
+    ):
         yield new_step(fact, part)
 
 
@@ -86,8 +90,8 @@ def merged(facts: Iterable[_Fact]) -> list[_Fact]:
     for fact in facts:
         alike[repr(replace(fact, peers=()))].append(fact)
     return [
-        replace(some[0], peers=tuple(sorted({peer for one in some for peer in one.peers})))
-        for some in alike.values()
+        replace(group[0], peers=tuple(sorted({peer for fact in group for peer in fact.peers})))
+        for group in alike.values()
     ]
 
 
@@ -133,7 +137,7 @@ def noticed(
 
 def disturbances(incidents: IncidentTracker, until: int) -> list[Incident]:
     """Return the incidents up to tick `until`, except for the initial starts of the peers."""
-    return [one for one in incidents.until(until) if one.kind != "started"]
+    return [incident for incident in incidents.until(until) if incident.kind != "started"]
 
 
 # --- candidates -----------------------------------------------------------------------------------
@@ -142,7 +146,11 @@ def disturbances(incidents: IncidentTracker, until: int) -> list[Incident]:
 def endings(rerun: Rerun, until: float = inf) -> list[Action]:
     """Return the actions up to tick `until` that end a fault, such as `HEAL` and `RESUME`."""
     actions = [*rerun.scenario.timeline, *rerun.injected]
-    return [*dict.fromkeys(one for one in actions if one.tick <= until and all_do([one], "ends"))]
+    return [
+        *dict.fromkeys(
+            action for action in actions if action.tick <= until and all_do([action], "ends")
+        )
+    ]
 
 
 def blocks_turns(incident: Incident, peer: int) -> bool:
@@ -173,9 +181,9 @@ class CauseTracker(IncidentTracker):
         for event in tick.events:
             self.on_event(event)
         if effects := tick.cluster.network.rules:
-            active = (one for one in self.faults if one.ended is None)
-            faults = [one for one in active if isinstance(one.action, NetworkFault)]
-            faults = [one for one in faults if not isinstance(one.action, MessageFault)]
+            active = (fault for fault in self.faults if fault.ended is None)
+            faults = [fault for fault in active if isinstance(fault.action, NetworkFault)]
+            faults = [fault for fault in faults if not isinstance(fault.action, MessageFault)]
             for number in range(tick.events[0].tick, tick.number + 1):
                 self._effects[number] = effects, faults
         if tick.cluster.network.kind_effects.by_kind:
@@ -186,8 +194,15 @@ class CauseTracker(IncidentTracker):
 
         Incidents compare by identity, so those of two passes over the same run are never equal.
         """
-        wanted = {(one.kind, one.began, one.peer, one.action) for one in incidents}
-        return [one for one in self.all if (one.kind, one.began, one.peer, one.action) in wanted]
+        wanted = {
+            (incident.kind, incident.began, incident.peer, incident.action)
+            for incident in incidents
+        }
+        return [
+            incident
+            for incident in self.all
+            if (incident.kind, incident.began, incident.peer, incident.action) in wanted
+        ]
 
     def faults_blocking(self, messages: Iterable[TracedMessage], until: int) -> list[Incident]:
         """Return the faults up to tick `until` that lost, cut off or delayed any of `messages`."""
@@ -202,7 +217,7 @@ class CauseTracker(IncidentTracker):
         ):
             is_late = hit.ticks and (message.is_copy or not hit.effect.copies)
             if hit.effect.fate if message.is_lost else is_late:
-                yield from (one for one in self.faults if one.action == hit.fault)
+                yield from (fault for fault in self.faults if fault.action == hit.fault)
         if message.tick in self._effects:
             (rows, ends, _), faults = self._effects[message.tick]
             # Repeat the network's random draw to find out which of several faults hit.

@@ -97,7 +97,11 @@ class _GradedRun:
         log = DebugLog(store=scenario.crud_test is not None)
         EventDispatcher([log]).dispatch(events)
         tick = None if self._is_final or until >= scenario.ticks else until
-        return {one.id: one for part in grade_run(scenario, log.lines, tick) for one in part.checks}
+        return {
+            check.id: check
+            for part in grade_run(scenario, log.lines, tick)
+            for check in part.checks
+        }
 
 
 class _Chain(NamedTuple):
@@ -134,7 +138,7 @@ def explain_check(
         QueryError: If the run has no check with this id.
     """
     run = _GradedRun(inputs.rerun(until, yield_now or (lambda: None)), is_final)
-    fails_without = cache(lambda some: not run.checks_without(some)[check_id].passed)
+    fails_without = cache(lambda actions: not run.checks_without(actions)[check_id].passed)
     check = run.checks.get(check_id)
     if check is None:
         known = f"its checks are {', '.join(run.checks)}" if run.checks else "it has no checks"
@@ -146,16 +150,16 @@ def explain_check(
         steps = _log(check) if check.passed else []
         return new_explanation(run.rerun, question.format(check.title), answer, steps, tick=tick)
 
-    written = [one for one in inputs.scenario.timeline if one.tick < until]
-    clicks = [one for one in inputs.actions if one.tick < until]
+    written = [action for action in inputs.scenario.timeline if action.tick < until]
+    injected = [action for action in inputs.actions if action.tick < until]
     causes = Actions()
     # Try faults first. Any extra operation changes the coordinators of the later operations, so it
     # could be blamed by coincidence.
-    faults = [one for one in clicks if not isinstance(one, ClientOperation)]
-    for suspects in (faults, clicks, written + clicks):
+    faults = [action for action in injected if not isinstance(action, ClientOperation)]
+    for suspects in (faults, injected, written + injected):
         if not causes and len(suspects) <= _MAX_ACTIONS:
             causes = minimal_actions(fails_without, suspects)
-    lines = tuple(str(one) for one in written + clicks if one in causes or not causes)
+    lines = tuple(str(action) for action in written + injected if action in causes or not causes)
     chain = _chain(inputs, run, check, bool(causes))
     outgrown = CheckOutgrown(tick, (), check.id, lines, chain.right)
     if chain.right:
@@ -164,19 +168,19 @@ def explain_check(
             more += _last_stops(run, chain.operation.started, causes)
         chain = chain._replace(steps=[*more, *chain.steps])
     steps = in_order(_root_steps(run, causes), chain.steps if any(chain) else _log(check))
-    one = chain.operation
+    operation = chain.operation
     # The grader names the tick of a log line, but a timeout is certain only at its end.
-    tick = max([tick, *(step.tick for step in steps), one.ended or 0 if one else 0])
-    has_to_fail = bool(one and one.outcome == "success" and not needs_success(check))
-    is_missed = one and one.outcome != "success" and needs_success(check)
-    needed = one.kind if one and (is_missed or has_to_fail) else ""
+    tick = max([tick, *(step.tick for step in steps), operation.ended or 0 if operation else 0])
+    has_to_fail = bool(operation and operation.outcome == "success" and not needs_success(check))
+    is_missed = operation and operation.outcome != "success" and needs_success(check)
+    needed = operation.kind if operation and (is_missed or has_to_fail) else ""
     lost = check.max - check.points
     verdict = CheckJudged(tick, (), check.id, check.reason, lost, needed, has_to_fail)
-    what: list[AnyFact] = [*chain.summary] or [CheckJudged(tick, (), check.id, check.reason)]
+    summary: list[AnyFact] = [*chain.summary] or [CheckJudged(tick, (), check.id, check.reason)]
     notes: list[AnyFact] = []
     why: AnyFact = CheckOtherwise(tick, (), lines, check.id)
     if chain.right:
-        what = [replace(outgrown, tick=tick)]
+        summary = [replace(outgrown, tick=tick)]
     elif not causes:
         is_searched = len(lines) <= _MAX_ACTIONS
         why = (
@@ -186,29 +190,31 @@ def explain_check(
         )
         if advise and inputs.scenario.capabilities.may_crash:
             defects = advise(inputs, check.id)[:_DEFECTS]
-            notes = [DefectFound(tick, (), check.id, one.title, one.text) for one in defects]
+            notes = [
+                DefectFound(tick, (), check.id, defect.title, defect.text) for defect in defects
+            ]
             if defects:
                 why, notes = DefectFound(tick, (), check.id, defects[0].title), [*notes, why]
-    if len(what) > 1 and isinstance(why, FailsAnyway):
-        why, notes = what.pop(), [why]
+    if len(summary) > 1 and isinstance(why, FailsAnyway):
+        why, notes = summary.pop(), [why]
     return new_explanation(
         run.rerun,
         f"Why did “{check.title}” fail?",
-        [what[0], why],
+        [summary[0], why],
         [*steps, new_step(verdict, "effect")],
         notes,
-        tick=one.ended if one and one.ended is not None else what[0].tick,
-        key=one.key if one else None,
-        transaction=one.transaction if one else 0,
+        tick=operation.ended if operation and operation.ended is not None else summary[0].tick,
+        key=operation.key if operation else None,
+        transaction=operation.transaction if operation else 0,
         without=lines if causes else (),
         takes_all=takes_all(fails_without, causes),
     )
 
 
 def _root_steps(run: _GradedRun, causes: Actions) -> Iterator[ExplanationStep]:
-    incidents = [one for one in run.incidents.all if one.action in causes]
+    incidents = [incident for incident in run.incidents.all if incident.action in causes]
     yield from incident_steps(incidents)
-    for action in sorted(causes - {one.action for one in incidents}, key=str):
+    for action in sorted(causes - {incident.action for incident in incidents}, key=str):
         is_operation = isinstance(action, ClientOperation)
         fact = LineApplied(action.tick, (), str(action), is_operation, deed_of(action))
         yield new_step(fact, "root")
@@ -217,11 +223,13 @@ def _root_steps(run: _GradedRun, causes: Actions) -> Iterator[ExplanationStep]:
 def _chain(inputs: RunInputs, run: _GradedRun, check: Check, has_causes: bool) -> _Chain:
     """Explain a failed check by the operation or the pair of peers that it is about."""
     rerun = run.rerun
-    if one := operation_behind(check, rerun.scenario, run.operations.operations.values()):
-        return _operation_chain(run, one, has_causes)
+    if operation := operation_behind(check, rerun.scenario, run.operations.operations.values()):
+        return _operation_chain(run, operation, has_causes)
     if has_causes:
         judged = judge_run(inputs.scenario, inputs.seed, inputs.actions)
-        if {one.name for one in judged if one.standing == "holds"}.issuperset(_OF_LISTS):
+        if {verdict.name for verdict in judged if verdict.standing == "holds"}.issuperset(
+            _OF_LISTS
+        ):
             return _Chain(right=_OF_LISTS)
     pair = run.pairs.pair_behind(check, rerun.until - 1)
     with suppress(QueryError):  # One peer stopped before the other started.
@@ -229,41 +237,54 @@ def _chain(inputs: RunInputs, run: _GradedRun, check: Check, has_causes: bool) -
     return _Chain()
 
 
-def _operation_chain(run: _GradedRun, one: OperationView, has_causes: bool) -> _Chain:
+def _operation_chain(run: _GradedRun, operation: OperationView, has_causes: bool) -> _Chain:
     rerun = run.rerun
-    [traced] = TracedRun(rerun, [one.transaction]).traced
+    [traced] = TracedRun(rerun, [operation.transaction]).traced
     started = traced.started
-    if one.outcome is None:
+    if operation.outcome is None:
         waits, steps = running_operation(traced)
-        behind = OperationBehind(waits.tick, waits.peers, one.transaction, started.asked, waits)
-        return _Chain([behind], without_roots(steps), (), one)
+        behind = OperationBehind(
+            waits.tick, waits.peers, operation.transaction, started.asked, waits
+        )
+        return _Chain([behind], without_roots(steps), (), operation)
     outcome = outcome_of(traced, Causes([], []))
     detail, steps = outcome.summary(), without_roots(outcome.between())
-    summary = OperationBehind(detail.tick, detail.peers, one.transaction, started.asked, detail)
-    is_answered = one.outcome in ("success", "failure")
+    summary = OperationBehind(
+        detail.tick, detail.peers, operation.transaction, started.asked, detail
+    )
+    is_answered = operation.outcome in ("success", "failure")
     if traced.run.has_handlers and traced.copies_at_start and (outcome.wrong or not is_answered):
-        steps += KeyCopies(rerun, one.key, one.started - 1).repair_steps()
+        steps += KeyCopies(rerun, operation.key, operation.started - 1).repair_steps()
     if not has_causes:  # The code did not survive the test's own crashes, so show them.
-        steps[:0] = _last_stops(run, one.started)
+        steps[:0] = _last_stops(run, operation.started)
     calls = traced.run.calls
     # If the key should exist, a refusal needs explaining even when it is the correct answer.
-    is_expected = one.outcome == "success" or (is_answered and one.key == INVALID_KEY)
+    is_expected = operation.outcome == "success" or (is_answered and operation.key == INVALID_KEY)
     is_right = has_causes and is_expected and traced.run.is_linearizable
     is_right = is_right and not any(calls.checked_answers(key).wrong for key in calls.calls)
-    return _Chain([summary], steps, ["consistency"] if is_right else (), one)
+    return _Chain([summary], steps, ["consistency"] if is_right else (), operation)
 
 
-def _last_stops(run: _GradedRun, tick: int, but: Container[object] = ()) -> list[ExplanationStep]:
-    stops = [one for one in run.incidents.until(tick) if one.kind in ABSENCES]
-    return [*incident_steps([one for one in stops if one.action not in but][-_LISTED:], "cause")]
+def _last_stops(
+    run: _GradedRun, tick: int, excluded: Container[object] = ()
+) -> list[ExplanationStep]:
+    stops = [incident for incident in run.incidents.until(tick) if incident.kind in ABSENCES]
+    return [
+        *incident_steps(
+            [incident for incident in stops if incident.action not in excluded][-_LISTED:], "cause"
+        )
+    ]
 
 
 def _pair_chain(rerun: Rerun, pair: Pair) -> _Chain:
     if pair.how == "removed-alive":
-        told = WhyDetection("remove", pair.observer, pair.member, pair.tick + 1).answer(rerun)
-        judged = next(one for one in told.facts if isinstance(one, DetectionJudged))
+        explanation = WhyDetection("remove", pair.observer, pair.member, pair.tick + 1).answer(
+            rerun
+        )
+        judged = next(fact for fact in explanation.facts if isinstance(fact, DetectionJudged))
         return _Chain(
-            [replace(judged, stands_alone=True, lines=(), deeds={})], without_roots(told.steps)
+            [replace(judged, stands_alone=True, lines=(), deeds={})],
+            without_roots(explanation.steps),
         )
     listing = Listing(rerun, pair.observer, pair.member, pair.tick)
     return _Chain([listing.state, *listing.trail_end()], listing.between())
@@ -271,4 +292,4 @@ def _pair_chain(rerun: Rerun, pair: Pair) -> _Chain:
 
 def _log(check: Check) -> list[ExplanationStep]:
     first = sorted(check.evidence, key=lambda line: line.tick)[:_LISTED]
-    return [new_step(LogLine(one.tick, (), one.line, one.text.strip())) for one in first]
+    return [new_step(LogLine(entry.tick, (), entry.line, entry.text.strip())) for entry in first]

@@ -27,14 +27,16 @@ def operation_behind(
     kind, _, part = check.id.partition(".")
     tick = {"create": INSERT_TICK, "delete": TEST_TICKS[0]}.get(kind, _TICKS.get(part, 0))
     asked = tick + scenario.schedule_delay, kind, _is_about_invalid_key(check)
-    own = [one for one in operations if (one.started, one.kind, one.key == INVALID_KEY) == asked]
+    candidates = [
+        view for view in operations if (view.started, view.kind, view.key == INVALID_KEY) == asked
+    ]
 
-    def fit(one: OperationView) -> tuple[bool, int]:
-        return (one.outcome == "success") == needs_success(check), len(
-            {a.peer for a in one.answers}
+    def fit(view: OperationView) -> tuple[bool, int]:
+        return (view.outcome == "success") == needs_success(check), len(
+            {a.peer for a in view.answers}
         )
 
-    return min(own, key=fit, default=None)
+    return min(candidates, key=fit, default=None)
 
 
 def needs_success(check: Check) -> bool:
@@ -85,26 +87,40 @@ class PairTracker:
             "completeness": ("listed", "unlisted", "removed-alive"),
             "accuracy": ("removed-alive", "listed", "unlisted"),
         }.get(check.id.partition(".")[2], ())
-        first = {one.how: one for one in reversed([*self._mistakes(last)])} if order else {}
-        return next((one for how in order for key, one in first.items() if key == how), None)
+        first = {pair.how: pair for pair in reversed([*self._mistakes(last)])} if order else {}
+        return next((pair for how in order for key, pair in first.items() if key == how), None)
 
     def _mistakes(self, last: int) -> Iterator[Pair]:
         incidents = self._incidents
         listed: dict[tuple[int, int], bool] = {}
         for event in self._events:
             is_added = isinstance(event, MembersJoined)
-            for by, of in zip(map(int, event.observers), map(int, event.members), strict=True):
-                is_down = incidents.absence(of, event.tick) is not None
-                if by != of and not (is_added or is_down):
-                    yield Pair("removed-alive", by, of, event.tick)
-                elif is_added and is_down and listed.get((by, of)) is False:
-                    yield Pair("listed", by, of, event.tick)
-                listed[by, of] = is_added
-        peers = sorted({one.peer for one in incidents.all if one.peer and one.kind in STARTS})
+            for observer, member in zip(
+                map(int, event.observers), map(int, event.members), strict=True
+            ):
+                is_down = incidents.absence(member, event.tick) is not None
+                if observer != member and not (is_added or is_down):
+                    yield Pair("removed-alive", observer, member, event.tick)
+                elif is_added and is_down and listed.get((observer, member)) is False:
+                    yield Pair("listed", observer, member, event.tick)
+                listed[observer, member] = is_added
+        peers = sorted(
+            {
+                incident.peer
+                for incident in incidents.all
+                if incident.peer and incident.kind in STARTS
+            }
+        )
         stops = {peer: incidents.last(peer, last, *ABSENCES) for peer in peers}
-        for by, of in ((by, of) for by in peers for of in peers if by != of):
-            if (by, of) not in listed:
-                both_ran = min([last, *(one.began - 1 for one in (stops[by], stops[of]) if one)])
-                yield Pair("unlisted", by, of, both_ran)
-            elif listed[by, of] and incidents.absence(of, last) and not stops[by]:
-                yield Pair("listed", by, of, last)
+        for observer, member in (
+            (observer, member) for observer in peers for member in peers if observer != member
+        ):
+            if (observer, member) not in listed:
+                both_ran = min(
+                    [last, *(stop.began - 1 for stop in (stops[observer], stops[member]) if stop)]
+                )
+                yield Pair("unlisted", observer, member, both_ran)
+            elif (
+                listed[observer, member] and incidents.absence(member, last) and not stops[observer]
+            ):
+                yield Pair("listed", observer, member, last)

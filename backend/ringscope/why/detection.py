@@ -94,8 +94,10 @@ class _HeartbeatDetection(FoundDetection):
             and message.tick < self._tick
             and (message.arrival is None or message.arrival > self._tick)
         ]
-        self._newer = [one for one in self._late if self._heartbeats.carried(one) > self._newest]
-        self._missing = [one for one in self._newer if one.target == self._observer]
+        self._newer = [
+            message for message in self._late if self._heartbeats.carried(message) > self._newest
+        ]
+        self._missing = [message for message in self._newer if message.target == self._observer]
 
     def explain(self) -> ToldDetection:
         """Return the answer, the steps and the root causes of the suspicion or removal."""
@@ -170,8 +172,8 @@ class _HeartbeatDetection(FoundDetection):
             for fault in incidents.faults_during(self._last_news, tick)
             if blocks_turns(fault, self._member) or blocks_turns(fault, self._observer)
         ]
-        own = [message for message in self._late if message.source == self._observer]
-        near += incidents.faults_blocking([*self._newer, *own], tick)
+        sent_by_observer = [message for message in self._late if message.source == self._observer]
+        near += incidents.faults_blocking([*self._newer, *sent_by_observer], tick)
         return self._needed(near)
 
     # --- steps -----------------------------------------------------------------------------------
@@ -194,7 +196,7 @@ class _HeartbeatDetection(FoundDetection):
             return new_step(NoHeartbeat(tick, (member,), observer, member, "stopped"), part)
         if not self._protocol.kind.is_list:
             return new_step(NoHeartbeat(tick, *about, "unlisted"), part)
-        if stuck := [one for one in self._newer if not self._knows_newer(one.target)]:
+        if stuck := [message for message in self._newer if not self._knows_newer(message.target)]:
             return new_step(NoHeartbeat(stuck[0].tick, *about, "far", fates(stuck)), part, stuck)
         return new_step(self._no_gossip(tick), part)
 
@@ -208,7 +210,9 @@ class _HeartbeatDetection(FoundDetection):
             if heartbeats.reported(peer, tick) > self._newest
             and not self._incidents.absence(peer, tick)
         ]
-        unlisted = [one for one in chances if self._observers_heartbeats.reported(*one) < 0]
+        unlisted = [
+            chance for chance in chances if self._observers_heartbeats.reported(*chance) < 0
+        ]
         fact = partial(NoHeartbeat, first, (observer,), observer, self._member)
         if 2 * len(unlisted) >= len(chances) > 0:
             return fact("all-shun" if len(unlisted) == len(chances) else "most-shun")

@@ -131,15 +131,17 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
         lines = [*(step.line for step in self.steps), *self.notes]
         weights = [_weigh(step) for step in self.steps]
         weights += [_NOTE_WEIGHT] * len(self.notes)
-        room, kept = SCREEN_WORDS - words_in(" ".join([*head, *self.legend()])), set()
+        words_left, kept = SCREEN_WORDS - words_in(" ".join([*head, *self.legend()])), set()
         # If the weights are equal, prefer the later line: it is nearer to the effect, or it
         # suggests a fix.
-        for at in sorted(range(len(lines)), key=lambda at: (weights[at], at), reverse=True):
-            if (words := words_in(lines[at])) <= room:
-                room -= words
-                kept.add(at)
-        shown = [line for at, line in enumerate(lines) if at in kept]
-        has_suspect = any(step.suspect for at, step in enumerate(self.steps) if at in kept)
+        for index in sorted(
+            range(len(lines)), key=lambda index: (weights[index], index), reverse=True
+        ):
+            if (words := words_in(lines[index])) <= words_left:
+                words_left -= words
+                kept.add(index)
+        shown = [line for index, line in enumerate(lines) if index in kept]
+        has_suspect = any(step.suspect for index, step in enumerate(self.steps) if index in kept)
         left = phrasing.pluralize(len(lines) - len(kept), "more line")
         more = [f"({left} with --full, or .in_full() in Python)"] * (len(kept) < len(lines))
         return "\n".join([*head, *shown, *self.legend() * has_suspect, *more])
@@ -186,7 +188,7 @@ def _step_html(step: ExplanationStep) -> str:
 
 def words_in(text: str) -> int:
     """Count the words in `text`. Tokens without a letter, such as numbers, do not count."""
-    return sum(any(map(str.isalpha, one)) for one in text.split())
+    return sum(any(map(str.isalpha, token)) for token in text.split())
 
 
 def new_step(
@@ -194,7 +196,7 @@ def new_step(
 ) -> ExplanationStep:
     """Create the step that states `fact`, with references to at most 50 of `messages`."""
     listed = [*messages][:MESSAGES_LISTED]
-    refs = tuple(MessageRef(one.id, one.source, one.target) for one in listed)
+    refs = tuple(MessageRef(message.id, message.source, message.target) for message in listed)
     return ExplanationStep(fact.tick, fact.peers, part, fact.text, refs, fact, suspect)
 
 
@@ -205,14 +207,16 @@ def in_order(*steps: Iterable[ExplanationStep]) -> list[ExplanationStep]:
     after the other steps of that peer.
     """
     kept: list[ExplanationStep] = []
-    for step in sorted((step for some in steps for step in some), key=lambda step: step.tick):
-        if not any(_includes(one, step) for one in kept if one.tick == step.tick):
+    for step in sorted((step for group in steps for step in group), key=lambda step: step.tick):
+        if not any(_includes(earlier, step) for earlier in kept if earlier.tick == step.tick):
             kept.append(step)
-    for crash in [one for one in kept if one.is_within_step]:
-        own = [
-            n for n, one in enumerate(kept) if (one.tick, *one.peers) == (crash.tick, *crash.peers)
+    for crash in [step for step in kept if step.is_within_step]:
+        indexes = [
+            n
+            for n, other in enumerate(kept)
+            if (other.tick, *other.peers) == (crash.tick, *crash.peers)
         ]
-        kept.insert(own[-1], kept.pop(kept.index(crash)))
+        kept.insert(indexes[-1], kept.pop(kept.index(crash)))
     return kept
 
 
@@ -230,7 +234,7 @@ def without_roots(steps: Iterable[ExplanationStep]) -> list[ExplanationStep]:
 
     Use this to embed the steps in a wider explanation, which has its own roots and effect.
     """
-    return [one if one.part == "missing" else replace(one, part="cause") for one in steps]
+    return [step if step.part == "missing" else replace(step, part="cause") for step in steps]
 
 
 def _as_deeds(fact: _Fact, injected: Mapping[str, Action]) -> _Fact:
@@ -241,7 +245,9 @@ def _as_deeds(fact: _Fact, injected: Mapping[str, Action]) -> _Fact:
         return fact
     lines = fact.injected if isinstance(fact, IncidentOrigin) else getattr(fact, "lines", ())
     done = {line: injected[line] for line in lines if line in injected}
-    deeds = {n: f"{deed_of(one, fact.undoes)} at tick {one.tick}" for n, one in done.items()}
+    deeds = {
+        n: f"{deed_of(action, fact.undoes)} at tick {action.tick}" for n, action in done.items()
+    }
     return replace(fact, deeds=deeds)
 
 
@@ -266,14 +272,14 @@ def new_explanation(
         without: The root causes, as actions or scenario lines.
         takes_all: Whether leaving out any single root cause already prevents the effect.
     """
-    if injected := {str(one): one for one in rerun.injected}:
-        answer, notes = ([_as_deeds(one, injected) for one in some] for some in (answer, notes))
-        facts = [(one, _as_deeds(one.fact, injected)) for one in steps if one.fact]
-        steps = [replace(one, fact=fact, text=fact.text) for one, fact in facts]
+    if injected := {str(action): action for action in rerun.injected}:
+        answer, notes = ([_as_deeds(fact, injected) for fact in group] for group in (answer, notes))
+        facts = [(step, _as_deeds(step.fact, injected)) for step in steps if step.fact]
+        steps = [replace(step, fact=fact, text=fact.text) for step, fact in facts]
     headline = Headline(
         (*answer, *notes),
-        [one.fact for one in steps if one.fact and one.part == "root"],
-        [one.fact for one in steps if one.fact],
+        [step.fact for step in steps if step.fact and step.part == "root"],
+        [step.fact for step in steps if step.fact],
         injected,
         rerun.cache.operations.get(transaction),
         takes_all,

@@ -40,7 +40,7 @@ class FoundDetection:
         before: int | None,
         causes: Sequence[Incident] = (),
     ) -> None:
-        self._given = {one.action for one in causes}
+        self._given = {cause.action for cause in causes}
         self._rerun, self._scenario, self._verb = rerun, scenario, verb
         self._observer, self._member = observer, member
         self._incidents = CauseTracker()
@@ -90,7 +90,7 @@ class FoundDetection:
             lines=lines_of(named),
         )  # fmt: skip
         if down := self._incidents.absence(self._member, self._tick):
-            return judged(change_fact(down), any(down.action == one.action for one in causes))
+            return judged(change_fact(down), any(down.action == cause.action for cause in causes))
         start = self._incidents.last(self._member, self._tick, *STARTS)
         is_back = start is not None and start.kind == "returned" and start.began > since
         return judged(None, back=start.began if start and is_back else None)
@@ -102,7 +102,14 @@ class FoundDetection:
         """
         every = self._incidents.until(self._tick)
         if self._given:
-            return Causes([one for one in every if one.action and one.action in self._given], [])
+            return Causes(
+                [
+                    incident
+                    for incident in every
+                    if incident.action and incident.action in self._given
+                ],
+                [],
+            )
         near = [*dict.fromkeys(near)]
         if self._incidents.absence(self._member, self._tick):
             # A member that is down is detected sooner or later. Other lines only shift the tick.
@@ -111,7 +118,7 @@ class FoundDetection:
         # coincidence. So a further cause counts only if it is in `near`.
         shown, ends = {*actions_of(near)}, endings(self._rerun, self._tick)
         return all_causes(
-            self._happens_without, near, (), every, lambda some, _: not some <= shown, ends
+            self._happens_without, near, (), every, lambda actions, _: not actions <= shown, ends
         )
 
     def _happens_without(self, actions: Actions) -> bool:

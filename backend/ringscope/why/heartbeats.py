@@ -80,10 +80,12 @@ class HeartbeatHistory:
         route: list[TracedMessage] = []
         while peer != self.member:
             since = self.known_since(peer, tick)
-            in_time = [one for one in carriers[peer] if (one.arrival or 0) <= since]
+            in_time = [carrier for carrier in carriers[peer] if (carrier.arrival or 0) <= since]
             if not in_time:
                 break
-            latest = max(in_time, key=lambda one: (one.arrival, -one.tick, -one.number))
+            latest = max(
+                in_time, key=lambda carrier: (carrier.arrival, -carrier.tick, -carrier.number)
+            )
             route.append(latest)
             peer, tick = latest.source, latest.tick
         return route[::-1]

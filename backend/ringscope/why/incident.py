@@ -42,19 +42,21 @@ class WhyIncident(msgspec.Struct, frozen=True, tag=True):
             last = span.number
             if last >= self.tick:
                 later += [e for e in span.events if type(e) in _FOLLOWED and e.tick >= self.tick]
-        begun = [one for one in incidents.all if one.began == self.tick]
-        over = [one for one in incidents.faults if one.ended == self.tick]
+        begun = [incident for incident in incidents.all if incident.began == self.tick]
+        over = [fault for fault in incidents.faults if fault.ended == self.tick]
         if not (begun or over):
             raise QueryError(f"no peer changed, and no fault began or ended, in tick {self.tick}")
-        ends = [new_step(FaultOver(self.tick, (), fault_fact(one)), "root") for one in over]
+        ends = [new_step(FaultOver(self.tick, (), fault_fact(fault)), "root") for fault in over]
         answer: list[AnyFact] = [_origin(rerun, self.tick, [*begun, *over])]
         effects = [*_reactions(begun, later, incidents)]
         if (actions := actions_of(begun)) and calls.ids:
             others = _other_outcomes(rerun, calls, Actions(actions), self.tick)
-            numbers = [one.transaction for one in others]
+            numbers = [got.transaction for got in others]
             answer.append(OperationsUnchanged(last, (), tuple(map(str, actions)), numbers))
             effects += others[:_LISTED]
-        steps = in_order(incident_steps(begun), ends, (new_step(one, "effect") for one in effects))
+        steps = in_order(
+            incident_steps(begun), ends, (new_step(effect, "effect") for effect in effects)
+        )
         question = f"Why did that happen at tick {self.tick}?"
         return new_explanation(rerun, question, answer, steps, tick=self.tick, without=actions)
 
@@ -65,10 +67,14 @@ def _origin(rerun: Rerun, tick: int, incidents: Sequence[Incident]) -> IncidentO
     return IncidentOrigin(
         tick,
         (),
-        [str(one) for one in actions if one in injected],
-        [str(one) for one in actions if one in written and one not in injected],
-        [str(one) for one in actions if one not in written and one not in injected],
-        "lines" if actions else "code" if any(one.error for one in incidents) else "settings",
+        [str(action) for action in actions if action in injected],
+        [str(action) for action in actions if action in written and action not in injected],
+        [str(action) for action in actions if action not in written and action not in injected],
+        "lines"
+        if actions
+        else "code"
+        if any(incident.error for incident in incidents)
+        else "settings",
     )
 
 
@@ -79,16 +85,21 @@ def _reactions(
 
     Restored copies are counted only until the next incident.
     """
-    peers = [one.peer for one in begun if one.peer and not one.fault]
+    peers = [incident.peer for incident in begun if incident.peer and not incident.fault]
     if not peers:
         return
     yield from noticed("suspected", (e for e in later if isinstance(e, MembersSuspected)), peers)
     yield from noticed("removed", (e for e in later if isinstance(e, MembersRemoved)), peers)
     yield from noticed("added", (e for e in later if isinstance(e, MembersJoined)), peers)
-    end = min((one.began for one in incidents.all if one.began > begun[0].began), default=None)
-    stored = (one for one in later if isinstance(one, CopyStored) and one.cause == "stabilisation")
-    if copies := [one for one in stored if end is None or one.tick < end]:
-        holders = sorted({one.peer for one in copies})
+    end = min(
+        (incident.began for incident in incidents.all if incident.began > begun[0].began),
+        default=None,
+    )
+    stored = (
+        event for event in later if isinstance(event, CopyStored) and event.cause == "stabilisation"
+    )
+    if copies := [event for event in stored if end is None or event.tick < end]:
+        holders = sorted({event.peer for event in copies})
         yield CopiesRestored(copies[0].tick, holders, copies[-1].tick, len(copies))
 
 
@@ -101,23 +112,27 @@ def _other_outcomes(
     """
     others = CallTracker(rerun.scenario)
     until = (
-        max(one.request.tick for one in calls.ids.values()) + rerun.scenario.operation_timeout + 1
+        max(request_id.request.tick for request_id in calls.ids.values())
+        + rerun.scenario.operation_timeout
+        + 1
     )
     if until <= tick:
         return []
-    for place, span in enumerate(rerun.spans_without(without, tick, until)):
-        if place == 0:
+    for index, span in enumerate(rerun.spans_without(without, tick, until)):
+        if index == 0:
             others.begin_like(calls, span.events[0].tick)
         others.on_tick(span)
     found = []
     for number, request in calls.ids.items():
-        own, other = calls.find(request), others.find(request)
+        actual, other = calls.find(request), others.find(request)
         if (
-            own
-            and own.outcome
-            and own.ended is not None
-            and own.outcome != (other and other.outcome)
+            actual
+            and actual.outcome
+            and actual.ended is not None
+            and actual.outcome != (other and other.outcome)
         ):
             name = rerun.cache.operations[number].asked
-            found.append(ClientGot(own.ended, (own.client,), number, own.outcome, name=name))
+            found.append(
+                ClientGot(actual.ended, (actual.client,), number, actual.outcome, name=name)
+            )
     return found

@@ -73,20 +73,20 @@ class KeyCopies:
                     self._events.append(event)
                 elif isinstance(event, MembersRemoved):
                     self._removals.append(event)
-        stored = [one for one in self._events if isinstance(one, CopyStored)]
+        stored = [event for event in self._events if isinstance(event, CopyStored)]
         if not stored:
             raise QueryError(f"no peer stored the key {key[:40]!r} in the first {last + 1} ticks")
-        self._newest = newest = max(stored, key=lambda one: one.version)
+        self._newest = newest = max(stored, key=lambda event: event.version)
         versions = {newest.version}
         if rerun.scenario.capabilities.recovery.is_strict:
             # Like the property `replicas`, treat copies with equal values as the same copy,
             # whatever their versions.
-            latest = {one.peer: one for one in stored}.values()
-            versions |= {one.version for one in latest if one.value == newest.value}
-        self._holders = {one.peer: one.tick for one in stored if one.version in versions}
+            latest = {event.peer: event for event in stored}.values()
+            versions |= {event.version for event in latest if event.value == newest.value}
+        self._holders = {event.peer: event.tick for event in stored if event.version in versions}
         held = copies.held.get(key, {})
         have = sorted(peer for peer, copy in held.items() if copy[0] in versions)
-        running = [at + 1 for at, is_up in enumerate(membership.up) if is_up]
+        running = [index + 1 for index, is_up in enumerate(membership.up) if is_up]
         due = copies.replica_set(key) if rerun.scenario.capabilities.uses_ring else running
         lacking = sorted({*due} - {*have}) if newest.value is not None else []
         self.now = CopiesNow(last, have, key, newest.value, lacking)
@@ -94,11 +94,11 @@ class KeyCopies:
     def between(self) -> list[ExplanationStep]:
         """Return steps on which peers stored and lost the newest copy, and on its repair."""
         facts = [
-            CopiesChanged(one.tick, (one.peer,), one.key, one.value)
-            if isinstance(one, CopyStored)
-            else CopiesChanged(one.tick, (one.peer,), one.key, None, is_dropped=True)
-            for one in self._events
-            if one.tick >= self._newest.tick
+            CopiesChanged(event.tick, (event.peer,), event.key, event.value)
+            if isinstance(event, CopyStored)
+            else CopiesChanged(event.tick, (event.peer,), event.key, None, is_dropped=True)
+            for event in self._events
+            if event.tick >= self._newest.tick
         ]
         first, *later = merged(facts)
         changes = map(new_step, [first, *later[1 - _CHANGES :]])
@@ -107,9 +107,11 @@ class KeyCopies:
     @cached_property
     def _stops(self) -> list[Incident]:
         """The crashes and leaves of peers that had the newest copy."""
-        stops = (one for one in self._incidents.all if one.kind in ABSENCES)
+        stops = (incident for incident in self._incidents.all if incident.kind in ABSENCES)
         return [
-            one for one in stops if self._holders.get(one.peer or 0, one.began + 1) <= one.began
+            stop
+            for stop in stops
+            if self._holders.get(stop.peer or 0, stop.began + 1) <= stop.began
         ]
 
     def repair_steps(self) -> Iterator[ExplanationStep]:
@@ -122,28 +124,43 @@ class KeyCopies:
         if not (self.now.lacking and self.now.peers):
             return
         since = self._stops[-1].began if self._stops else self._newest.tick
-        gone = [one.peer for one in self._stops if one.began == since and one.peer]
-        removals = (one for one in self._removals if one.tick >= since)
+        gone = [stop.peer for stop in self._stops if stop.began == since and stop.peer]
+        removals = (removal for removal in self._removals if removal.tick >= since)
         yield from map(new_step, noticed("removed", removals, gone, self.now.peers))
         first = max(story_ticks(self._rerun, self._last).start, self._writing)
         named, received = self._messages(range(first, self._last + 1))
         since = max(since, first) if self._stops else first
-        sent = [one for one in named if one.tick >= since and one.target in self.now.lacking]
+        sent = [
+            message
+            for message in named
+            if message.tick >= since and message.target in self.now.lacking
+        ]
         # If no message names the key at all, a student may use a format that we cannot read. Then
         # we cannot claim that nothing was sent.
         if named and not sent:
             yield new_step(NoCopySent(self._last, self.now.lacking, self._key, since), "missing")
-        missed = (one for one in sent if one.id not in received)
+        missed = (message for message in sent if message.id not in received)
         yield from [*MissingMessages(missed, self._incidents, self._last).steps()][-_MISSING:]
-        reads = {number for number, one in self._rerun.cache.operations.items() if not one.writes}
-        arrived = [one for one in sent if one.id in received and one.transaction not in reads]
+        reads = {
+            number for number, started in self._rerun.cache.operations.items() if not started.writes
+        }
+        arrived = [
+            message
+            for message in sent
+            if message.id in received and message.transaction not in reads
+        ]
         arrived = arrived[-_CALLS:]
         if arrived and has_handlers(self._rerun.scenario):
             ticks = range(arrived[0].tick, self._last + 1)
-            handlers, ids = HandlerTracker(ticks, self.now.lacking), {one.id for one in arrived}
-            handlers.play(self._rerun, max(one.arrival or 0 for one in arrived) + 1)
+            handlers, ids = (
+                HandlerTracker(ticks, self.now.lacking),
+                {message.id for message in arrived},
+            )
+            handlers.play(self._rerun, max(message.arrival or 0 for message in arrived) + 1)
             calls = handlers.calls(ticks.start, self._last)
-            yield from call_steps(one for one in calls if one.cause and one.cause.traced.id in ids)
+            yield from call_steps(
+                call for call in calls if call.cause and call.cause.traced.id in ids
+            )
 
     @property
     def _writing(self) -> int:
@@ -161,5 +178,5 @@ class KeyCopies:
         for tick in self._rerun.ticks(ticks.stop, traced=ticks, since=ticks.start):
             messages = tracker.on_tick(tick)
             sent += messages.sent
-            received |= {one.id for one in messages.received}
+            received |= {message.id for message in messages.received}
         return sent, received

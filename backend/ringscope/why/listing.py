@@ -68,7 +68,9 @@ def list_changes(tick: ComputedTick, observer: int, member: int) -> Iterator[boo
     for event in tick.events:
         if isinstance(event, MembersJoined | MembersRemoved):
             pairs = zip(event.observers, event.members, strict=True)
-            yield from (type(event) is MembersJoined for one in pairs if one == (observer, member))
+            yield from (
+                type(event) is MembersJoined for pair in pairs if pair == (observer, member)
+            )
 
 
 class Listing:
@@ -87,17 +89,25 @@ class Listing:
         self._changes: list[tuple[int, bool]] = []
         for tick in rerun.ticks(last + 1):
             incidents.on_tick(tick)
-            self._changes += [(tick.number, one) for one in list_changes(tick, observer, member)]
+            self._changes += [
+                (tick.number, added) for added in list_changes(tick, observer, member)
+            ]
         start = incidents.last(observer, last, *STARTS)
         if start is None or self._is_down(observer):
             raise QueryError(f"peer {observer} does not run after {max(0, last + 1)} ticks")
         if incidents.last(member, last, *STARTS) is None:
             raise QueryError(f"no peer {member} has started in the first {last + 1} ticks")
-        self._changes = changes = [one for one in self._changes if one[0] >= start.began]
+        self._changes = changes = [change for change in self._changes if change[0] >= start.began]
         since, is_listed = changes[-1] if changes else (None, False)
-        is_up, life = not self._is_down(member), incidents.last(member, last, *STARTS, *ABSENCES)
+        is_up, last_change = (
+            not self._is_down(member),
+            incidents.last(member, last, *STARTS, *ABSENCES),
+        )
         was_right = (
-            is_listed != is_up and len(changes) > 1 and life and changes[-2][0] >= life.began
+            is_listed != is_up
+            and len(changes) > 1
+            and last_change
+            and changes[-2][0] >= last_change.began
         )
         undid = changes[-2][0] if was_right else None
         self.state = ListState(
@@ -114,7 +124,11 @@ class Listing:
         The entry is wrong if the member is listed while it is down, or not listed while it is up.
         """
         state = self.state
-        every = [one for one in self._incidents.all if state.is_up or one.peer != self._member]
+        every = [
+            incident
+            for incident in self._incidents.all
+            if state.is_up or incident.peer != self._member
+        ]
         if state.is_listed == state.is_up:
             return []
         return minimal_causes(self._is_so_without, self._missing.incidents, every)
@@ -134,10 +148,10 @@ class Listing:
         They show the member's last start or stop, the last changes of its entry, and how an attempt
         to join went.
         """
-        life = self._incidents.last(self._member, self._last, *STARTS, *ABSENCES)
-        steps = [*incident_steps([life] if life else [], "cause")]
+        last_change = self._incidents.last(self._member, self._last, *STARTS, *ABSENCES)
+        steps = [*incident_steps([last_change] if last_change else [], "cause")]
         first = max(0, len(self._changes) - _CHANGES)
-        steps += [self._change_step(at) for at in range(first, len(self._changes))]
+        steps += [self._change_step(index) for index in range(first, len(self._changes))]
         if self._handlers and self.state.is_listed and self.state.undid is None:
             ticks = story_ticks(self._rerun, self._last)
             steps.append(last_news(self._handlers, self._observer, self._member, ticks))
@@ -174,17 +188,19 @@ class Listing:
         starts = (
             self._incidents.last(p, self._last, *STARTS) for p in (self._observer, self._member)
         )
-        first = max(one.began for one in starts if one)
+        first = max(start.began for start in starts if start)
         is_due = self.state.is_up and not self.state.is_listed and (self.state.since or 0) <= first
         return range(first, min(self._last + 1, first + _JOINING_TICKS) if is_due else first)
 
-    def _change_step(self, at: int) -> ExplanationStep:
-        tick, is_added = self._changes[at]
-        again = any(one[1] == is_added for one in self._changes[:at])
+    def _change_step(self, index: int) -> ExplanationStep:
+        tick, is_added = self._changes[index]
+        again = any(change[1] == is_added for change in self._changes[:index])
         kind = MembersJoined if is_added else MembersRemoved
         calls = self._handlers.calls(tick, tick) if self._handlers else []
-        own = (one for one in calls if one.peer == self._observer)
-        call = next((one for one in own if self._member in changed_members(one, kind)), None)
+        observer_calls = (call for call in calls if call.peer == self._observer)
+        call = next(
+            (call for call in observer_calls if self._member in changed_members(call, kind)), None
+        )
         about = tick, (self._observer,), self._member, is_added, again
         if call is None:
             return new_step(ListChanged(*about))
@@ -197,10 +213,14 @@ class Listing:
         """The chain of handler calls of a join attempt, starting at the newcomer's first send."""
         ticks = self._joining
         calls = self._handlers.calls(ticks.start, ticks.stop - 1) if self._handlers else []
-        trail = [one for one in calls if one.peer == self._newcomer and one.sent][:1]
+        trail = [call for call in calls if call.peer == self._newcomer and call.sent][:1]
         while trail and len(trail) < _TRAIL:
-            receivers = [one.receiver for one in trail[-1].sent if one.receiver]
-            nearest = (one for one in receivers if one.peer in (self._observer, self._member))
+            receivers = [message.receiver for message in trail[-1].sent if message.receiver]
+            nearest = (
+                receiver
+                for receiver in receivers
+                if receiver.peer in (self._observer, self._member)
+            )
             if not receivers:
                 break
             trail.append(next(nearest, receivers[0]))
@@ -211,14 +231,19 @@ class Listing:
         starts = (
             self._incidents.last(p, self._last, *STARTS) for p in (self._observer, self._member)
         )
-        return max((one.began, one.peer or 0) for one in starts if one)[1]
+        return max((start.began, start.peer or 0) for start in starts if start)[1]
 
     @cached_property
     def _missing(self) -> MissingMessages:
         """The messages of an attempt to join that did not arrive."""
         ticks, peer = self._joining, self._newcomer
         if self._handlers or not ticks:
-            sent = [one for call in self._trail for one in call.sent if one.traced.tick < ticks[-1]]
+            sent = [
+                message
+                for call in self._trail
+                for message in call.sent
+                if message.traced.tick < ticks[-1]
+            ]
             last = ticks[-1] if ticks else self._last
             return MissingMessages(unhandled(sent, last), self._incidents, last)
 
@@ -230,6 +255,6 @@ class Listing:
         for tick in self._rerun.ticks(ticks.stop, traced=ticks, since=ticks.start):
             messages = tracker.on_tick(tick)
             tracked += messages.sent
-            received |= {one.id for one in messages.received}
-        missed = [one for one in tracked if one.id not in received]
+            received |= {message.id for message in messages.received}
+        missed = [message for message in tracked if message.id not in received]
         return MissingMessages(missed, self._incidents, ticks[-1])

@@ -24,12 +24,14 @@ def lost_write_steps(
     events = [event for span in rerun.spans(last + 1) for event in span.events]
     lost = find_lost_write(rerun.scenario, events, key)
     number, gone = lost.write.transaction, lost.gone or last
-    one = next(e for e in events if isinstance(e, OperationStarted) and e.transaction == number)
-    asked = ClientAsked(one.tick, (one.coordinator,), number, one.kind, key, one.request)
+    started = next(e for e in events if isinstance(e, OperationStarted) and e.transaction == number)
+    asked = ClientAsked(
+        started.tick, (started.coordinator,), number, started.kind, key, started.request
+    )
     changes = [e for e in events if isinstance(e, CopyStored | CopyDropped) and e.key == key]
     stored = [e for e in changes if isinstance(e, CopyStored)]
     values = {e.value for e in stored if e.cause == "write" and e.version[1] == number}
-    copies = [e for e in stored if e.value in values and one.tick <= e.tick <= gone]
+    copies = [e for e in stored if e.value in values and started.tick <= e.tick <= gone]
     facts: list[CopiesChanged | WriteLost] = []
     stops: list[Incident] = []
     winners = set[Version]()
@@ -42,8 +44,8 @@ def lost_write_steps(
         elif change and (loss := _loss(copy, change)):
             facts.append(loss)
             winners |= {change.version} if isinstance(change, CopyStored) else set()
-    told = sorted(merged(facts), key=lambda fact: fact.tick)
-    steps = map(new_step, [asked, *told[:1], *told[1:][-_CHANGES:]])
+    changes_by_tick = sorted(merged(facts), key=lambda fact: fact.tick)
+    steps = map(new_step, [asked, *changes_by_tick[:1], *changes_by_tick[1:][-_CHANGES:]])
     if not copies:  # The write was confirmed only because a higher version already existed.
         winners.add(max((e.version for e in stored if e.tick <= gone), default=NO_VERSION))
     winners -= {e.version for e in stored if e.cause == "write"}

@@ -125,7 +125,7 @@ class _Delivery:
         handlers = HandlerTracker(ticks, detailed=[message.target])
         handlers.play(rerun, ticks.stop)
         calls = handlers.calls(message.tick, message.tick, with_routine=True)
-        return next(one for call in calls for one in call.sent if one.traced.id == message.id)
+        return next(sent for call in calls for sent in call.sent if sent.traced.id == message.id)
 
     def _follow(self, rerun: Rerun, wanted: str) -> TracedMessage:
         """Run until the message with the id `wanted` arrives or is lost, and return it.
@@ -138,7 +138,7 @@ class _Delivery:
             self._incidents.on_tick(tick)
             sent = tracker.on_tick(tick).sent
             if tick.number == self._tick:
-                message = next((one for one in sent if one.id == wanted), None)
+                message = next((candidate for candidate in sent if candidate.id == wanted), None)
                 if message is None:
                     break
                 if not rerun.scenario.capabilities.gossip:
@@ -188,8 +188,8 @@ class _Delivery:
         part: Part = "effect" if has_arrived else "missing"
         steps = [
             new_step(sent, "root", [message]),
-            *(new_step(one, "cause") for one in hindered),
-            *(new_step(one, part) for one in (end, *further)),
+            *(new_step(fact, "cause") for fact in hindered),
+            *(new_step(fact, part) for fact in (end, *further)),
         ]
         question = f"What did message {message.id} carry, and what did it change?"
         return new_explanation(
@@ -256,14 +256,18 @@ class _Delivery:
         elif isinstance(content, QueryRequest):
             copy = replies[-1].copy
             yield ReplicasReplied(
-                *about, content.key, True, bool(copy), copy.value if copy else None
+                *about,
+                content.key,
+                is_query=True,
+                has_copy=bool(copy),
+                value=copy.value if copy else None,
             )
         elif isinstance(content, WriteRequest):
             if any(reply.copy == content.copy and not reply.is_contested for reply in replies):
                 yield ReplicasReplied(*about, content.key, is_query=False)
             else:
                 yield RepliesUseless(*about, rejection(content, replies[0]))
-        elif not self._was_writing and any(isinstance(one, WriteRequest) for one in sent):
+        elif not self._was_writing and any(isinstance(reaction, WriteRequest) for reaction in sent):
             yield TargetReacted(tick.number, (peer,), message.id, "began-writing")
 
     def _react_to_hand_over(
@@ -275,7 +279,7 @@ class _Delivery:
         """
         peer, node = message.target, tick.cluster.store_node(message.target)
         sent = tick.cluster.network.store_sent
-        back = {one.kind for *ends, one in sent if ends == [peer, message.source]}
+        back = {content.kind for *ends, content in sent if ends == [peer, message.source]}
         match self._content:
             case HandOverRequest() if TermNotice.kind in back and HandOverReply.kind not in back:
                 yield "later-term", 0
@@ -378,5 +382,5 @@ def _faults_of(message: TracedMessage, sent: Iterable[TracedMessage]) -> Sequenc
     which = message.kind, message.source, message.target
     if message.is_lost or message.is_copy or message.source == message.target:
         return ()
-    alike = [one for one in sent if (one.kind, one.source, one.target) == which]
-    return [one.text for one in faults_of_one(message.tick, *which, alike.index(message) + 1)]
+    alike = [other for other in sent if (other.kind, other.source, other.target) == which]
+    return [fault.text for fault in faults_of_one(message.tick, *which, alike.index(message) + 1)]

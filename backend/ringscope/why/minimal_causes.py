@@ -40,7 +40,7 @@ class Causes(NamedTuple):
 def all_causes(
     happens_without: Callable[[Actions], bool],
     near: Sequence[Incident],
-    in_force: Sequence[Incident],
+    active: Sequence[Incident],
     every: Sequence[Incident],
     is_luck: Callable[[Actions, Sequence[Incident]], bool] = lambda *_: False,
     endings: Iterable[Action] = (),
@@ -63,25 +63,31 @@ def all_causes(
     happens = cache(lambda missing: not missing or happens_without(missing))
     first = minimal_causes(happens, near, every)
     found = Actions(actions_of(first))
-    others = [one for one in actions_of([*near, *in_force, *every[::-1]]) if one not in found]
-    more = [Actions([one]) for one in _needed(happens, others)]
-    lasting = actions_of(in_force)
+    others = [
+        action for action in actions_of([*near, *active, *every[::-1]]) if action not in found
+    ]
+    more = [Actions([action]) for action in _needed(happens, others)]
+    lasting = actions_of(active)
     if found.union(*more).isdisjoint(lasting) and (together := _fewest(happens, lasting)):
         more.append(together)  # Each of these actions alone is enough to cause the effect.
     doubtful = [*_needed(happens, [*endings])]
-    for some in more:
-        if not is_luck(some, first) and not happens(found | some):
-            found |= some
-        elif len(some) == 1:
-            doubtful += some
+    for group in more:
+        if not is_luck(group, first) and not happens(found | group):
+            found |= group
+        elif len(group) == 1:
+            doubtful += group
     added = found - {*actions_of(first)}
-    roots = [one for one in dict.fromkeys([*every, *first]) if one in first or one.action in added]
-    return Causes(roots, sorted(doubtful, key=lambda one: one.tick))
+    roots = [
+        cause
+        for cause in dict.fromkeys([*every, *first])
+        if cause in first or cause.action in added
+    ]
+    return Causes(roots, sorted(doubtful, key=lambda action: action.tick))
 
 
 def _needed(happens: Callable[[Actions], bool], actions: list[Action]) -> Iterator[Action]:
     """Yield each action whose removal alone prevents the effect."""
-    groups = [*([one] for one in actions[:_ONE_BY_ONE]), actions[_ONE_BY_ONE:]]
+    groups = [*([action] for action in actions[:_ONE_BY_ONE]), actions[_ONE_BY_ONE:]]
     for group in groups:
         if happens(Actions(group)):
             continue
@@ -138,7 +144,7 @@ def minimal_actions(happens_without: Callable[[Actions], bool], actions: list[Ac
 
 def all_do(actions: Iterable[Action], *impacts: FaultImpact) -> bool:
     """Return whether every action is a fault with one of these impacts, such as "starts"."""
-    return all(isinstance(one, Fault) and one.does in impacts for one in actions)
+    return all(isinstance(action, Fault) and action.does in impacts for action in actions)
 
 
 def takes_all(happens_without: Callable[[Actions], bool], causes: Collection[Action]) -> bool:
@@ -146,7 +152,9 @@ def takes_all(happens_without: Callable[[Actions], bool], causes: Collection[Act
 
     Always returns False for fewer than two causes, or for more than `_FEW`.
     """
-    return 1 < len(causes) <= _FEW and not any(happens_without(Actions([one])) for one in causes)
+    return 1 < len(causes) <= _FEW and not any(
+        happens_without(Actions([action])) for action in causes
+    )
 
 
 def actions_of(causes: Iterable[Incident]) -> list[Action]:
@@ -163,7 +171,9 @@ def _with_substitutes(
     are equally a cause.
     """
     rests = [found - {action} for action in every if action in found]
-    more = found.union(one for one in near if not all(happens(rest | {one}) for rest in rests))
+    more = found.union(
+        substitute for substitute in near if not all(happens(rest | {substitute}) for rest in rests)
+    )
     return found if happens(more) else more
 
 
@@ -172,7 +182,7 @@ def _fewest(happens: Callable[[Actions], bool], actions: list[Action]) -> Action
 
     The set is empty if the effect happens even without all of `actions`.
     """
-    return Actions(fewest(lambda some: not happens(Actions(some)), actions))
+    return Actions(fewest(lambda subset: not happens(Actions(subset)), actions))
 
 
 def fewest(are_enough: Callable[[list[_Item]], bool], items: list[_Item]) -> list[_Item]:

@@ -19,7 +19,7 @@ from ringscope.why.facts.verdicts import CheckOutgrown
 
 def misfit(
     fact: CheckOutgrown,
-    one: OperationView | None,
+    operation: OperationView | None,
     events: Sequence[AnyEvent],
     without: Sequence[AnyEvent],
 ) -> tuple[CheckOutgrown, list[ExplanationStep]]:
@@ -34,20 +34,29 @@ def misfit(
     Returns:
         `fact` with the broken assumption filled in if it was found, and steps that show it.
     """
-    if one is None:
+    if operation is None:
         return replace(fact, how="joins" if fact.check.endswith(".join") else "removals"), []
-    fact, answered = replace(fact, operation=one.kind), {each.peer for each in one.answers}
+    fact, answered = (
+        replace(fact, operation=operation.kind),
+        {answer.peer for answer in operation.answers},
+    )
     others = OperationTracker()
     EventDispatcher([others]).dispatch(without)
-    same = (e for e in others.operations.values() if (e.started, e.key) == (one.started, one.key))
+    same = (
+        e
+        for e in others.operations.values()
+        if (e.started, e.key) == (operation.started, operation.key)
+    )
     if (usual := next(same, None)) is None:
         return fact, []
     if has_to_fail_by_crashes(fact.check):
         new = sorted(answered - {*usual.replicas})
-        stored = [e for e in events if isinstance(e, CopyStored) and e.key == one.key]
-        first = {e.peer: e for e in reversed(stored) if e.peer in new and e.tick < one.started}
+        stored = [e for e in events if isinstance(e, CopyStored) and e.key == operation.key]
+        first = {
+            e.peer: e for e in reversed(stored) if e.peer in new and e.tick < operation.started
+        }
         copies = merged(CopiesChanged(e.tick, (e.peer,), e.key, e.value) for e in first.values())
         return replace(fact, how="quorum", peers=new), [*map(new_step, copies)]
-    if len(answered) != (count := len({each.peer for each in usual.answers})):
+    if len(answered) != (count := len({answer.peer for answer in usual.answers})):
         return replace(fact, how="count", peers=sorted(answered), usual=count), []
     return fact, []

@@ -24,9 +24,9 @@ class MissingMessages:
         self._causes, self._until = causes, until
         self.incidents: list[Incident] = []
         self._by_fate: dict[MessagesMissed, list[TracedMessage]] = defaultdict(list)
-        for one in sorted(messages, key=lambda one: one.tick):
-            if not one.is_copy and one.tick < until:
-                self._by_fate[self._fate(one)].append(one)
+        for message in sorted(messages, key=lambda message: message.tick):
+            if not message.is_copy and message.tick < until:
+                self._by_fate[self._fate(message)].append(message)
         self.incidents = [*dict.fromkeys(self.incidents)]
 
     def steps(self, transaction: int = 0, meanwhile: bool = False) -> Iterator[ExplanationStep]:
@@ -41,28 +41,28 @@ class MissingMessages:
             fact = replace(
                 fate,
                 tick=sent[0].tick,
-                peers=tuple(sorted({one.target for one in sent})),
-                sources=tuple(sorted({one.source for one in sent})),
-                names=tuple(dict.fromkeys(one.kind for one in sent)),
+                peers=tuple(sorted({message.target for message in sent})),
+                sources=tuple(sorted({message.source for message in sent})),
+                names=tuple(dict.fromkeys(message.kind for message in sent)),
                 count=len(sent),
                 transaction=transaction,
                 meanwhile=meanwhile,
             )
             yield new_step(fact, "missing", sent)
 
-    def _fate(self, one: TracedMessage) -> MessagesMissed:
+    def _fate(self, message: TracedMessage) -> MessagesMissed:
         """Return the delivery outcome of a message, as a fact that lists no messages yet.
 
         The incidents responsible are added to `self.incidents`.
         """
         fate = MessagesMissed(0, (), (), (), 0, self._until, "down")
-        if one.arrival is None or one.arrival > self._until:
-            faults = self._causes.faults_blocking([one], self._until)
+        if message.arrival is None or message.arrival > self._until:
+            faults = self._causes.faults_blocking([message], self._until)
             self.incidents += faults
-            return replace(fate, fate=one.fate_text, lines=lines_of(faults))
-        down = self._causes.last(one.target, one.arrival, *ABSENCES)
-        if down is not None and down.is_active(one.arrival, one.arrival):
+            return replace(fate, fate=message.fate_text, lines=lines_of(faults))
+        down = self._causes.last(message.target, message.arrival, *ABSENCES)
+        if down is not None and down.is_active(message.arrival, message.arrival):
             self.incidents.append(down)
             return replace(fate, down=(down.kind, down.began))
-        has_started = self._causes.last(one.target, one.arrival, *STARTS) is not None
+        has_started = self._causes.last(message.target, message.arrival, *STARTS) is not None
         return replace(fate, fate="received, but not handled") if has_started else fate

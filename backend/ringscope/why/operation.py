@@ -96,10 +96,10 @@ def _explanation(traced: TracedOperation) -> Explanation:
         question = f"Why did {operation} not succeed?"
     if outcome.wrong:
         question = f"Why did {operation} get a wrong answer?"
-    told = outcome.answer(), outcome.steps(), outcome.notes()
+    parts = outcome.answer(), outcome.steps(), outcome.notes()
     without = lines_of(outcome.causes.faults)
     return new_explanation(
-        traced.run.rerun, question, *told,
+        traced.run.rerun, question, *parts,
         key=key, transaction=number, without=without, takes_all=outcome.takes_all,
     )  # fmt: skip
 

@@ -55,14 +55,14 @@ def trace_operations(
     rerun: Rerun, operations: Iterable[OperationStarted]
 ) -> dict[int, OperationTrace]:
     """Return the trace of each operation by transaction number. One rerun serves them all."""
-    wanted = {one.transaction: one for one in operations}
+    wanted = {started.transaction: started for started in operations}
     if wanted and has_handlers(scenario := rerun.scenario):
         found = _trace_lineages(rerun, [*wanted.values()], scenario.operation_timeout)
         return {trace.transaction: trace for trace in found}
     traces: dict[int, OperationTrace] = {}
     running: dict[int, RoundTracker] = {}
     # Message events are expensive, so they are recorded only in ticks in which an operation runs.
-    traced = {one.tick for one in wanted.values()}
+    traced = {started.tick for started in wanted.values()}
     for tick in rerun.ticks(traced=traced, since=min(traced)) if wanted else ():
         for event in tick.events:
             if isinstance(event, OperationStarted) and event.transaction in wanted:
@@ -92,9 +92,11 @@ def _trace_lineages(
     for started in wanted:
         view = operations.operations[started.transaction]
         last = rerun.until - 1 if view.ended is None else view.ended
-        sent = (one.traced for one in handlers.lineage(started, last).messages)
-        messages = [_drawn(one, last + 1) for one in sent if one.source != one.target]
-        view = replace(view, answers=[one for one in view.answers if one.tick <= last])
+        sent = (message.traced for message in handlers.lineage(started, last).messages)
+        messages = [
+            _drawn(message, last + 1) for message in sent if message.source != message.target
+        ]
+        view = replace(view, answers=[answer for answer in view.answers if answer.tick <= last])
         yield replace(trace_logged_operation(view), messages=messages)
 
 
@@ -103,7 +105,7 @@ def _trace(started: OperationStarted, rounds: Sequence[Round], end: int) -> Oper
     if len(rounds) > 1 and last.until - last.since < ROUND_TICKS:
         last = rounds[-2]  # The last round was too short for any reply.
     # The dashboard draws the first answers as the quorum, so the order within a tick matters.
-    replies = sorted(last.counted_replies().items(), key=lambda one: one[1].message.position)
+    replies = sorted(last.counted_replies().items(), key=lambda item: item[1].message.position)
     answers = [
         ReplicaAnswer((message.arrival or 0) + 1, replica, _allows(last, reply, started))
         for replica, (message, reply) in replies
@@ -122,7 +124,7 @@ def _trace(started: OperationStarted, rounds: Sequence[Round], end: int) -> Oper
 def trace_logged_operation(operation: OperationView) -> OperationTrace:
     """Return the trace of an operation that is known only from a log: answers, but no messages."""
     last = {answer.peer: answer for answer in reversed(operation.answers)}
-    answers = [ReplicaAnswer(one.tick + 1, one.peer, one.ok) for one in last.values()]
+    answers = [ReplicaAnswer(answer.tick + 1, answer.peer, answer.ok) for answer in last.values()]
     answers.sort(key=lambda answer: answer.tick)
     writes = operation.writes
     return OperationTrace(
@@ -138,7 +140,7 @@ def _allows(round_: Round, reply: Reply, started: OperationStarted) -> bool:
 
 def _messages(rounds: Sequence[Round], end: int) -> Iterator[OperationMessage]:
     seen = set()
-    for exchange in (one for round_ in rounds for one in round_.exchanges.values()):
+    for exchange in (exchange for round_ in rounds for exchange in round_.exchanges.values()):
         for message in (*exchange.requests, *(reply.message for reply in exchange.replies)):
             if message.position not in seen and message.source != message.target:
                 seen.add(message.position)

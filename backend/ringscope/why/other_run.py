@@ -37,24 +37,24 @@ def conf_without(inputs: RunInputs, lines: Collection[str]) -> str:
         # line cannot express that.
         if len(test) > _MAX_SPELLED or (scenario.crud_test and scenario.capabilities.is_remote):
             return ""
-        keeps_loss = not any(isinstance(one, Drop) and str(one) in lines for one in test)
-        of_loss = () if keeps_loss else ("DROP_MSG", "MSG_DROP_PROB")
-        actions[:0] = [one for one in test if not isinstance(one, Drop)]
-        for key in ("CRUD_TEST", "KEYS", "SINGLE_FAILURE", *of_loss):
+        keeps_loss = not any(isinstance(action, Drop) and str(action) in lines for action in test)
+        loss_settings = () if keeps_loss else ("DROP_MSG", "MSG_DROP_PROB")
+        actions[:0] = [action for action in test if not isinstance(action, Drop)]
+        for key in ("CRUD_TEST", "KEYS", "SINGLE_FAILURE", *loss_settings):
             text = with_value(text, key, None)
         text = with_value(text, "TICKS", str(scenario.ticks))
     if not lines:
         return ""
-    in_order = map(str, sorted(actions, key=lambda one: one.tick))
+    in_order = map(str, sorted(actions, key=lambda action: action.tick))
     kept = [line for line in in_order if line not in lines]
     while True:
         conf = with_timeline(text, kept)
         try:
             parse_scenario(conf, inputs.name)
         except ScenarioError as error:
-            at = (error.line or 0) - 1 - (conf.count("\n") - len(kept))
-            if at < 0:
+            index = (error.line or 0) - 1 - (conf.count("\n") - len(kept))
+            if index < 0:
                 return ""
-            del kept[at]
+            del kept[index]
         else:
             return conf

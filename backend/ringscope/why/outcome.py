@@ -114,9 +114,11 @@ class ExplainedOutcome(ABC):
         if wrong is None:
             return self._mechanism()
         confirmed = [
-            one.kind
-            for one in wrong.others
-            if one.outcome == "success" and not one.observes and (one.ended or 0) < self._started
+            other.kind
+            for other in wrong.others
+            if other.outcome == "success"
+            and not other.observes
+            and (other.ended or 0) < self._started
         ]
         return WrongResult(
             ended.tick,
@@ -126,7 +128,7 @@ class ExplainedOutcome(ABC):
             ended.outcome,
             shown_result(self._traced.started, ended.outcome, ended.value),
             "" if wrong.call.of_workload else OPERATIONS[ended.kind].refusal,
-            [one.transaction for one in wrong.others],
+            [other.transaction for other in wrong.others],
             wrong.contradiction("'"),
             confirmed[-1] if confirmed else "",
         )
@@ -184,9 +186,9 @@ class ExplainedOutcome(ABC):
         is_rushed = is_refusal and self._run.alternatives.is_limited
         if is_rushed and not minimal_causes(happens, near, every):
             return Causes([], [])
-        in_force = [one for one in every if one.is_active(first, last)]
-        ends = [one for one in self._run.endings if one.tick <= last]
-        return all_causes(happens, near, in_force, every, partial(self._may_be_luck, near), ends)
+        active = [incident for incident in every if incident.is_active(first, last)]
+        ends = [action for action in self._run.endings if action.tick <= last]
+        return all_causes(happens, near, active, every, partial(self._may_be_luck, near), ends)
 
     @property
     def _faults(self) -> list[Incident]:
@@ -209,9 +211,9 @@ class ExplainedOutcome(ABC):
         if other is not None and other.client != self._ended.coordinator:
             return True
         incidents = self._traced.incidents
-        for one in incidents.all:
-            if one.kind == "returned" and one.peer and actions == {one.action}:
-                down = incidents.last(one.peer, one.began, *ABSENCES)
+        for incident in incidents.all:
+            if incident.kind == "returned" and incident.peer and actions == {incident.action}:
+                down = incidents.last(incident.peer, incident.began, *ABSENCES)
                 if down and down.action and self._is_as_bad_without(Actions([down.action])):
                     return True
         return any(map(is_left_to_chance, roots))
@@ -263,7 +265,7 @@ class ExplainedOutcome(ABC):
         "Long" means that the peers had time to recover before the operation started, so the
         protocol is to blame too. In all other cases this is None.
         """
-        ends = [one.ended for one in self._faults]
+        ends = [incident.ended for incident in self._faults]
         if self._ended.outcome != "timeout" or not ends or None in ends:
             return None
         over = max(filter(None, ends))
@@ -286,7 +288,11 @@ class ExplainedOutcome(ABC):
         """For a timeout, yield a note if some or all root causes had ended before the operation."""
         if self._ended.outcome != "timeout":
             return
-        lasting = [one for one in self._faults if one.is_active(self._started, self._ended.tick)]
+        lasting = [
+            incident
+            for incident in self._faults
+            if incident.is_active(self._started, self._ended.tick)
+        ]
         if self._long_over is not None:
             yield LongOver(self._long_over, (), lines_of(self._faults))
         elif 0 < len(lines := lines_of(lasting)) < len(actions_of(self._faults)):
@@ -299,19 +305,19 @@ class ExplainedOutcome(ABC):
         The second item is a list with a fact that says so. Both lists are empty if `KEEP` does not
         help.
         """
-        last, offered = self._ended.tick, self._run.rerun.scenario.capabilities
-        is_by_crash = any(one.kind == "crashed" for one in self._faults)
+        last, capabilities = self._ended.tick, self._run.rerun.scenario.capabilities
+        is_by_crash = any(incident.kind == "crashed" for incident in self._faults)
         is_good = self._ended.outcome == "success" and not self.wrong
         restarts = [*filter(lost_disk, self._traced.incidents.until(last))]
-        if is_good or not (restarts and is_by_crash and offered.uses_disk):
+        if is_good or not (restarts and is_by_crash and capabilities.uses_disk):
             return [], []
 
-        def play(some: Sequence[Incident]) -> CallTracker:
-            return self._run.alternatives.with_disks(Actions(actions_of(some)), self._id)
+        def play(subset: Sequence[Incident]) -> CallTracker:
+            return self._run.alternatives.with_disks(Actions(actions_of(subset)), self._id)
 
-        def ends_well(some: Sequence[Incident]) -> bool:
-            other = play(some).find(self._id) if some else None
-            return bool(other and other.answered) and not self._is_as_bad(play(some))
+        def ends_well(subset: Sequence[Incident]) -> bool:
+            other = play(subset).find(self._id) if subset else None
+            return bool(other and other.answered) and not self._is_as_bad(play(subset))
 
         needed = fewest(ends_well, restarts[-_DISKS:])
         other = play(needed).find(self._id) if needed else None
@@ -327,8 +333,8 @@ class ExplainedOutcome(ABC):
         if that still works.
         """
         timeout = self._run.timeout
-        in_force = self._traced.incidents.faults_during(self._started, self._ended.tick)
-        longer = min(timeout * (2 + _delay_of({*in_force, *self._faults})), MAX_TICKS)
+        active = self._traced.incidents.faults_during(self._started, self._ended.tick)
+        longer = min(timeout * (2 + _delay_of({*active, *self._faults})), MAX_TICKS)
         if (took := self._ticks_with(longer)) <= timeout:
             return
         if took < longer and self._ticks_with(took) == took:
@@ -362,4 +368,4 @@ class ExplainedOutcome(ABC):
 
 def _delay_of(incidents: Iterable[Incident]) -> int:
     """Return the longest total delay, in ticks, that these faults can add to a message."""
-    return sum(found.delay for one in incidents if (found := find_obstacle(one)))
+    return sum(found.delay for incident in incidents if (found := find_obstacle(incident)))

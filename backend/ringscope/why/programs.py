@@ -18,7 +18,7 @@ from ringscope.why.facts.programs import PeerPrinted, SystemObserved
 _STEPS, _LINES, _OBSERVATIONS = 4, 2, 3
 
 
-def with_output(told: Explanation, rerun: Rerun) -> Explanation:
+def with_output(explanation: Explanation, rerun: Rerun) -> Explanation:
     """Add a program's printed output, and times in seconds, to an explanation.
 
     The output is added to the last few steps. The latest observations of the program's virtual
@@ -26,28 +26,30 @@ def with_output(told: Explanation, rerun: Rerun) -> Explanation:
     unchanged.
     """
     tick_ms = rerun.scenario.capabilities.tick_ms
-    if tick_ms is None or not told.steps:
-        return told
-    printed, observations = _output(rerun, max(one.tick for one in told.steps) + 1)
+    if tick_ms is None or not explanation.steps:
+        return explanation
+    printed, observations = _output(rerun, max(step.tick for step in explanation.steps) + 1)
     steps: list[ExplanationStep] = []
-    for step in reversed(told.steps):
+    for step in reversed(explanation.steps):
         is_code = step.part == "cause" and len(step.peers) == 1
-        has_room = sum(isinstance(one.fact, PeerPrinted) for one in steps) < _STEPS
+        has_room = sum(isinstance(added.fact, PeerPrinted) for added in steps) < _STEPS
         if is_code and has_room and (lines := printed.pop((step.tick, step.peers[0]), None)):
             fact = PeerPrinted(step.tick, step.peers, lines[:_LINES], len(lines[_LINES:]))
             steps.append(new_step(fact))
         steps.append(step)
     seen = [
-        SystemObserved(one.first.tick, (one.first.peer,), one.first.text)
-        for one in observations.all[-_OBSERVATIONS:]
+        SystemObserved(observation.first.tick, (observation.first.peer,), observation.first.text)
+        for observation in observations.all[-_OBSERVATIONS:]
     ]
     return replace(
-        told,
-        headline=with_seconds(told.headline, tick_ms),
-        answer=with_seconds(told.answer, tick_ms),
-        steps=[_timed(one, tick_ms) for one in reversed(steps)],
-        notes=[with_seconds(one, tick_ms) for one in (*told.notes, *(x.text for x in seen))],
-        facts=(*told.facts, *seen),
+        explanation,
+        headline=with_seconds(explanation.headline, tick_ms),
+        answer=with_seconds(explanation.answer, tick_ms),
+        steps=[_timed(step, tick_ms) for step in reversed(steps)],
+        notes=[
+            with_seconds(note, tick_ms) for note in (*explanation.notes, *(x.text for x in seen))
+        ],
+        facts=(*explanation.facts, *seen),
     )
 
 

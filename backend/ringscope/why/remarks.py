@@ -33,14 +33,15 @@ def explain_violation(inputs: RunInputs, name: str) -> Remarks:
 
     try:
         rerun = inputs.rerun(checkpoints=False)
-        told = with_output(WhyProperty(name).answer(rerun), rerun)
+        explanation = with_output(WhyProperty(name).answer(rerun), rerun)
     except QueryError:  # The search also checks guarantees that are not properties of the run.
         return Remarks()
     from ringscope.why.facts.verdicts import PropertyViolated
 
     steps = [
-        f"{one.sign} Tick {one.tick}: {one.text}{one.place}".lstrip()
-        for one in told.steps
-        if (one.part != "root" or one.is_within_step) and not isinstance(one.fact, PropertyViolated)
+        f"{step.sign} Tick {step.tick}: {step.text}{step.place}".lstrip()
+        for step in explanation.steps
+        if (step.part != "root" or step.is_within_step)
+        and not isinstance(step.fact, PropertyViolated)
     ]
-    return Remarks(told.headline, [*steps, *told.legend(), *told.notes])
+    return Remarks(explanation.headline, [*steps, *explanation.legend(), *explanation.notes])

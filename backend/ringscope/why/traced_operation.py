@@ -62,7 +62,9 @@ class TracedRun:
         scenario = rerun.scenario
         self.t_cleanup, self.timeout = scenario.t_cleanup, scenario.operation_timeout
         self.has_handlers = has_handlers(scenario)
-        self.is_linearizable = any(one.name == Consistency.name for one in properties_of(scenario))
+        self.is_linearizable = any(
+            prop.name == Consistency.name for prop in properties_of(scenario)
+        )
         self.incidents, self.calls = CauseTracker(), CallTracker(scenario)
         self.endings = endings(rerun)
         self.stored: dict[str, list[CopyStored]] = defaultdict(list)
@@ -72,30 +74,36 @@ class TracedRun:
         self.by_version: dict[tuple[str, Version], list[CopyStored]] = defaultdict(list)
         self.by_value: dict[tuple[str, str | None], list[CopyStored]] = defaultdict(list)
         self.created: dict[str, list[CopyStored]] = defaultdict(list)
-        self.traced = [TracedOperation(self, one) for one in _find(rerun, [*transactions])]
+        self.traced = [TracedOperation(self, started) for started in _find(rerun, [*transactions])]
         self._follow()
-        wanted = [self.calls.ids[one.started.transaction] for one in self.traced]
+        wanted = [self.calls.ids[operation.started.transaction] for operation in self.traced]
         self.alternatives = Alternatives(rerun, self.calls, wanted, max_work)
 
     def contradicted_writes(self, started: OperationStarted) -> list[OperationStarted]:
         """Return the writes that an operation's wrong answer contradicts. Empty if it is right."""
         wrong = self.calls.checked_answers(started.key).wrong.get(started.transaction)
         others = wrong.others if wrong else ()
-        return [self.operations[one.transaction] for one in others if not one.observes]
+        return [self.operations[other.transaction] for other in others if not other.observes]
 
     @cached_property
     def handlers(self) -> "HandlerTracker":
         """The recorded handler calls of users' nodes while the traced operations ran."""
         from ringscope.why.nodes.handler_calls import HandlerTracker, operation_ticks
 
-        return HandlerTracker(operation_ticks([one.started for one in self.traced], self.timeout))
+        return HandlerTracker(
+            operation_ticks([operation.started for operation in self.traced], self.timeout)
+        )
 
     @cached_property
     def write_handlers(self) -> "HandlerTracker":
         """The handler calls during the writes that wrong answers contradict. Costs one rerun."""
         from ringscope.why.nodes.handler_calls import HandlerTracker, operation_ticks
 
-        writes = [write for one in self.traced for write in self.contradicted_writes(one.started)]
+        writes = [
+            write
+            for operation in self.traced
+            for write in self.contradicted_writes(operation.started)
+        ]
         watched = operation_ticks(writes, self.timeout)
         handlers = HandlerTracker(watched)
         handlers.play(self.rerun, max(watched) + 1)
@@ -109,9 +117,9 @@ class TracedRun:
         """
         from ringscope.why.nodes.story import record_story, story_ticks
 
-        ends = {one.last_tick for one in self.traced}
+        ends = {operation.last_tick for operation in self.traced}
         ticks = {tick for end in ends for tick in story_ticks(self.rerun, end)}
-        peers = {call.peer for one in self.traced for call in one.lineage.calls}
+        peers = {call.peer for operation in self.traced for call in operation.lineage.calls}
         return record_story(self.rerun, ticks, peers)
 
     def _add_stored(self, event: CopyStored) -> None:
@@ -129,11 +137,11 @@ class TracedRun:
         Each operation receives only the ticks from just before its start to its end.
         """
         rerun, calls = self.rerun, self.calls
-        coming = sorted(self.traced, key=lambda one: -one.started.tick)
+        coming = sorted(self.traced, key=lambda operation: -operation.started.tick)
         pending: list[TracedOperation] = []
         # Message events are expensive, so they are recorded only in ticks in which an operation
         # runs.
-        traced = {one.started.tick for one in coming}
+        traced = {operation.started.tick for operation in coming}
         first = max(0, min(traced, default=0) - 1)
         ticks = chain(rerun.spans(first), rerun.ticks(traced=traced, since=first))
         for tick in self.handlers.ticks(rerun) if self.has_handlers else ticks:
@@ -146,7 +154,9 @@ class TracedRun:
                     self.dropped[event.key].append(event)
             while coming and coming[-1].started.tick <= tick.number + 1:
                 pending.append(coming.pop())
-            ended = {one.transaction: one for one in tick.events if type(one) is OperationEnded}
+            ended = {
+                event.transaction: event for event in tick.events if type(event) is OperationEnded
+            }
             for operation in pending:
                 if operation.ended is None:
                     operation.on_tick(tick)
@@ -154,9 +164,10 @@ class TracedRun:
                     if operation.ended is None:
                         traced.add(tick.number + 1)
             pending = [
-                one
-                for one in pending
-                if one.ended is None or not calls.is_settled(calls.ids[one.ended.transaction])
+                operation
+                for operation in pending
+                if operation.ended is None
+                or not calls.is_settled(calls.ids[operation.ended.transaction])
             ]
             if not (pending or coming):
                 break
@@ -250,7 +261,7 @@ def _find(rerun: Rerun, transactions: Sequence[int]) -> Iterator[OperationStarte
     for _ in () if wanted <= known.keys() else rerun.spans():
         if wanted <= known.keys():
             break
-    last = sum(one.tick < rerun.until for one in known.values())
+    last = sum(started.tick < rerun.until for started in known.values())
     for transaction in transactions:
         if not 1 <= transaction <= last:
             others = f"they are numbered from 1 to {last}" if last else "there are none"

@@ -87,7 +87,7 @@ class ExplainedViolation:
     """
 
     def __init__(self, rerun: Rerun, name: str) -> None:
-        known = [one.name for one in properties_of(rerun.scenario)]
+        known = [prop.name for prop in properties_of(rerun.scenario)]
         if name not in known:
             raise QueryError(f"this run has no property {name[:40]!r}; it has {', '.join(known)}")
         self._rerun, self._name, self._incidents = rerun, name, CauseTracker()
@@ -95,9 +95,15 @@ class ExplainedViolation:
         if change is None or change.standing != "violated":
             raise QueryError(f"{name} is not violated in the first {rerun.until} ticks")
         self.tick, self._verdict = change.tick - 1, change
-        ends = (one for one in events if isinstance(one, OperationEnded) and one.tick == self.tick)
+        ends = (
+            event
+            for event in events
+            if isinstance(event, OperationEnded) and event.tick == self.tick
+        )
         timeouts = [
-            one.transaction for one in ends if (one.outcome, one.key) == ("timeout", change.key)
+            event.transaction
+            for event in ends
+            if (event.outcome, event.key) == ("timeout", change.key)
         ]
         self._transaction = change.transaction or (
             timeouts[-1] if name == "progress" and timeouts else 0
@@ -114,7 +120,7 @@ class ExplainedViolation:
             return None
         assert code is not None
         claims = code.invariants if is_invariant else code.eventualities
-        claim = next(one for one in claims if one.text == self._verdict.claim)
+        claim = next(claim for claim in claims if claim.text == self._verdict.claim)
         return find_counterexample(self._rerun, claim, self.tick, is_invariant)
 
     @property
@@ -130,12 +136,16 @@ class ExplainedViolation:
         that finds no root cause, the search looks only at the ticks before the next fault.
         """
         rerun, every = self._rerun, self._incidents.until(self.tick)
-        in_force = [one for one in every if one.is_active(self.tick, self.tick)]
+        active = [incident for incident in every if incident.is_active(self.tick, self.tick)]
         actions = [*rerun.scenario.timeline, *rerun.injected]
-        later = (one.tick for one in actions if isinstance(one, Fault) and one.tick > self.tick)
+        later = (
+            action.tick
+            for action in actions
+            if isinstance(action, Fault) and action.tick > self.tick
+        )
         for until in dict.fromkeys([rerun.until, min([rerun.until, *later])]):
             happens = partial(self._happens_without, until)
-            causes = all_causes(happens, (), in_force, every, endings=endings(rerun, self.tick))
+            causes = all_causes(happens, (), active, every, endings=endings(rerun, self.tick))
             if causes.roots:
                 break
         return causes, until
@@ -152,18 +162,20 @@ class ExplainedViolation:
             subject = self._subject()
         # If there is no root cause, crashes and leaves still help to understand the run.
         so_far = self._incidents.until(self.tick)
-        stops = [one for one in so_far if one.kind in ABSENCES and not roots][-_STOPS:]
+        stops = [incident for incident in so_far if incident.kind in ABSENCES and not roots][
+            -_STOPS:
+        ]
         steps = in_order(incident_steps(roots), incident_steps(stops, "cause"), subject.steps)
         # State the verdict only once: in the last step if there is a better summary for the answer,
         # and otherwise in the answer.
         ends = subject.ends or [violated if subject.summary else replace(violated, statement="")]
-        steps += [new_step(one, "effect") for one in ends]
-        what, *more = subject.summary or [violated]
+        steps += [new_step(fact, "effect") for fact in ends]
+        first, *more = subject.summary or [violated]
         why = [*self._otherwise(), *more] if roots else [*more, *self._otherwise()]
         return new_explanation(
             self._rerun,
             f"Why is the property {self._name} violated?",
-            [what, *why[:1]],
+            [first, *why[:1]],
             steps,
             [*why[1:], *doubts(self.causes, self.tick, name=self._name), *subject.notes],
             tick=self.tick,
@@ -202,7 +214,7 @@ class ExplainedViolation:
             # If two answers in the same tick contradict each other, the monitor and the checker may
             # blame different ones.
             wrong = traced.run.calls.checked_answers(traced.started.key).wrong
-            ends = [number for number, one in wrong.items() if one.call.ended == self.tick]
+            ends = [number for number, answer in wrong.items() if answer.call.ended == self.tick]
             if ends and self._transaction not in ends:
                 self._transaction = ends[0]
                 [traced] = TracedRun(self._rerun, ends[:1]).traced
@@ -230,7 +242,9 @@ class ExplainedViolation:
             lists = cluster.group.last_seen >= 0
         for member in range(1, len(lists) + 1):
             is_up = self._incidents.absence(member, self.tick) is None
-            wrong = [one for one in peers if one != member and lists[one - 1, member - 1] != is_up]
+            wrong = [
+                peer for peer in peers if peer != member and lists[peer - 1, member - 1] != is_up
+            ]
             if len(wrong) == 1:
                 return wrong[0], member
         return None
@@ -247,9 +261,9 @@ class ExplainedViolation:
             return [PropertyOtherwise(until - 1, (), lines, self._name, is_end)]
         # A crash from an exception in this tick is the violation itself, not a fault.
         every = [
-            one
-            for one in disturbances(self._incidents, self.tick)
-            if not (one.error and one.began == self.tick)
+            incident
+            for incident in disturbances(self._incidents, self.tick)
+            if not (incident.error and incident.began == self.tick)
         ]
         if lines := lines_of(every):
             return [ViolatedAnyway(self.tick, (), lines, self._name)]
@@ -269,7 +283,7 @@ class ExplainedViolation:
             dispatcher.dispatch(span.events)
             if incidents:
                 incidents.on_tick(span)
-            for last in (one for one in monitor.changes[known:] if one.name == self._name):
+            for last in (change for change in monitor.changes[known:] if change.name == self._name):
                 if last.standing == "violated":
                     return last, span.events
         return last, ()

@@ -72,17 +72,19 @@ def _change_clauses(
     Changes of the same kind with the same long values share one clause.
     """
     alike: dict[object, list[StateChange]] = defaultdict(list)
-    for one in changes:
-        is_long = len(one.old + one.new) >= LONG and one.how != "stored"
-        alike[(one.how, one.old, one.new) if is_long else one].append(one)
-    for one, *more in alike.values():
-        place = join_words(each.name + each.entry for each in (one, *more))
-        form = (_AFTER_RESTART if is_restart else _CHANGES)[one.how]
-        form = form if one.old or one.how != "deleted" else "deleted {place}"
+    for change in changes:
+        is_long = len(change.old + change.new) >= LONG and change.how != "stored"
+        alike[(change.how, change.old, change.new) if is_long else change].append(change)
+    for change, *more in alike.values():
+        place = join_words(other.name + other.entry for other in (change, *more))
+        form = (_AFTER_RESTART if is_restart else _CHANGES)[change.how]
+        form = form if change.old or change.how != "deleted" else "deleted {place}"
         # A stored value is put in quotes, so it cannot be replaced by "the same".
-        new = one.new if one.how == "stored" else said.value(one.new)
+        new = change.new if change.how == "stored" else said.value(change.new)
         it = "each" if more else "it"
-        yield form.format(place=place, entry=one.entry, old=said.value(one.old), new=new, it=it)
+        yield form.format(
+            place=place, entry=change.entry, old=said.value(change.old), new=new, it=it
+        )
 
 
 class Unusual(msgspec.Struct, frozen=True):
@@ -103,7 +105,7 @@ class Unusual(msgspec.Struct, frozen=True):
     def text(self) -> str:
         """One sentence that lists the reasons."""
         clauses = (
-            _ODDITIES[one].format(field=self.field, place=self.place) for one in self.reasons
+            _ODDITIES[reason].format(field=self.field, place=self.place) for reason in self.reasons
         )
         return f"Suspect, since {', and '.join(clauses)}."
 
@@ -142,11 +144,13 @@ class Answering(msgspec.Struct, frozen=True):
     @property
     def clause(self) -> str:
         """The answer as a clause without a subject, such as `refused operation 3`."""
-        what = f"operation {self.transaction}" + (f" ({self.asked})" if self.asked else "")
+        operation = f"operation {self.transaction}" + (f" ({self.asked})" if self.asked else "")
         if self.outcome != "success":
             logged = "a fail" if self.logged == "fail" else "no clear result"
-            return f"{'refused' if self.outcome == 'failure' else f'logged {logged} for'} {what}"
-        return f"answered {what}" + (f" with {self.got}" if self.got else "")
+            return (
+                f"{'refused' if self.outcome == 'failure' else f'logged {logged} for'} {operation}"
+            )
+        return f"answered {operation}" + (f" with {self.got}" if self.got else "")
 
 
 class Trigger(msgspec.Struct, frozen=True):
@@ -225,8 +229,8 @@ class HandlerRan(Fact, frozen=True):
         did = [*_change_clauses(self.changes, self.trigger.is_restart, said)]
         if len(did) > NAMED:
             did[NAMED - 1 :] = [f"made {len(did) - NAMED + 1} more changes"]
-        did += [one.clause for one in self.answers]
-        if sent := [one.clause(said) for one in self.sendings]:
+        did += [answer.clause for answer in self.answers]
+        if sent := [sending.clause(said) for sending in self.sendings]:
             did.append(f"sent {join_words(sent, NAMED // 2)}")
         did += [f"set a timer for {join_words(self.timers)}"] if self.timers else []
         did += [f"cancelled the timer for {join_words(self.cancelled)}"] if self.cancelled else []
@@ -334,7 +338,7 @@ class ReplicasLogged(Fact, frozen=True):
             f"{lack}reported failure": self.refused,
             "reported nothing": self.silent,
         }
-        parts = [f"{peer_set(peers)} {what}" for what, peers in did.items() if peers]
+        parts = [f"{peer_set(peers)} {report}" for report, peers in did.items() if peers]
         return f"Of the replicas, {join_words(parts)}; a quorum is {self.quorum}."
 
 
@@ -357,10 +361,10 @@ class PeerWaits(Fact, frozen=True):
     def text(self) -> str:
         timers = "has no timer set, so only a message or a client can wake it"
         if self.timers:
-            named = join_words((one for one in self.timers if one != "tick"), NAMED)
-            own = [f"has a timer set for {named}"] if named else []
-            own += ["runs its handler tick"] if "tick" in self.timers else []
-            timers = f"{join_words(own)}; all else has to wait for a message or a client"
+            named = join_words((timer for timer in self.timers if timer != "tick"), NAMED)
+            clauses = [f"has a timer set for {named}"] if named else []
+            clauses += ["runs its handler tick"] if "tick" in self.timers else []
+            timers = f"{join_words(clauses)}; all else has to wait for a message or a client"
         if not self.awaited:
             return f"{self.who} {timers}."
         return (
@@ -385,7 +389,7 @@ class ValuesHeld(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        parts = [f"{place} = {one}" if one else place for place, one in self.values.items()]
+        parts = [f"{place} = {value}" if value else place for place, value in self.values.items()]
         values = join_words([*parts, *(f"no {place}" for place in self.missing)], NAMED)
         return f"{self.opening} {values}."
 

@@ -82,7 +82,9 @@ def because(lines: Sequence[str], deeds: Deeds) -> str:
     """
     written, done = written_and_done(lines, deeds)
     return ", and ".join(
-        f"{lead} {some}" for lead, some in (("because of", written), ("because you", done)) if some
+        f"{lead} {phrase}"
+        for lead, phrase in (("because of", written), ("because you", done))
+        if phrase
     )
 
 
@@ -91,8 +93,8 @@ def written_and_done(lines: Sequence[str], deeds: Deeds) -> tuple[str, str]:
 
     `deeds` has the wording for each injected line, such as `crashed peer 2 at tick 1`.
     """
-    written = [one for one in lines if one not in deeds]
-    done = [deeds[one] for one in lines if one in deeds]
+    written = [line for line in lines if line not in deeds]
+    done = [deeds[line] for line in lines if line in deeds]
     return join_words(written, _CAUSES), join_words(done, _CAUSES)
 
 

@@ -93,63 +93,67 @@ class Headline(NamedTuple):
         return f"{capitalize(effect)}."
 
     def _find(self, kind: type[_Fact]) -> _Fact | None:
-        return next((one for one in (*self.said, *self.steps) if isinstance(one, kind)), None)
+        return next((fact for fact in (*self.said, *self.steps) if isinstance(fact, kind)), None)
 
     # --- the cause -------------------------------------------------------------------------------
 
     @property
     def _incidents(self) -> list[PeersChanged | FaultActive | LineApplied]:
         kinds = PeersChanged | FaultActive | LineApplied
-        return [one for one in self.roots if isinstance(one, kinds)]
+        return [fact for fact in self.roots if isinstance(fact, kinds)]
 
     @property
     def _changes(self) -> list[PeersChanged]:
-        return [one for one in self.roots if isinstance(one, PeersChanged)]
+        return [fact for fact in self.roots if isinstance(fact, PeersChanged)]
 
     def _faults(self) -> str:
         """Return the root causes as a clause, or an empty string if there are none.
 
         For example: `you split the network, and peer 3 crashed (it takes both)`.
         """
-        yours = [one for one in self._incidents if one.line in self.injected]
-        others = [one for one in self._incidents if one not in yours]
-        changes = [one for one in self._changes if one not in yours]
+        yours = [fact for fact in self._incidents if fact.line in self.injected]
+        others = [fact for fact in self._incidents if fact not in yours]
+        changes = [fact for fact in self._changes if fact not in yours]
         parts = {
             "you ": [*self._deeds(yours)],
-            "the scenario ": [*self._deeds([one for one in others if one not in changes])],
-            "": [f"{peers} {_did(some)}" for peers, some in self._by_peers(changes).items()],
+            "the scenario ": [*self._deeds([fact for fact in others if fact not in changes])],
+            "": [f"{peers} {_did(group)}" for peers, group in self._by_peers(changes).items()],
         }
-        clauses, room = [], _NAMED
-        for subject, some in parts.items():
-            if some and room > 0:
-                clauses.append(subject + join_words(some[:room]))
-            room -= len(some)
-        text = ", and ".join(clauses) + (f", with {pluralize(-room, 'more cause')}" * (room < 0))
+        clauses, slots_left = [], _NAMED
+        for subject, group in parts.items():
+            if group and slots_left > 0:
+                clauses.append(subject + join_words(group[:slots_left]))
+            slots_left -= len(group)
+        text = ", and ".join(clauses) + (
+            f", with {pluralize(-slots_left, 'more cause')}" * (slots_left < 0)
+        )
         text += " long before" if text and self._find(LongOver) else ""
         # It is obvious that a peer's restart needs its crash, so "it takes both" is omitted then.
         is_one_peer = len(self._named) == 1 and len(self._changes) == len(self._incidents)
-        lines = len({one.line for one in self._incidents})
+        lines = len({fact.line for fact in self._incidents})
         if self.takes_all and lines > 1 and not is_one_peer:
             text += " (it takes both)" if lines == 2 else f" (it takes all {number_word(lines)})"
         return text
 
     def _deeds(self, facts: Sequence[PeersChanged | FaultActive | LineApplied]) -> Iterator[str]:
-        changes = [one for one in facts if isinstance(one, PeersChanged)]
-        for peers, some in self._by_peers(changes).items():
-            did = join_words(_DONE_TO_PEERS.get(one.change, one.verb) for one in some)
-            yield f"{did} {peers}{some[-1].manner}"
-        deeds = {one.line: one.deed for one in facts if not isinstance(one, PeersChanged)}
+        changes = [fact for fact in facts if isinstance(fact, PeersChanged)]
+        for peers, group in self._by_peers(changes).items():
+            did = join_words(_DONE_TO_PEERS.get(fact.change, fact.verb) for fact in group)
+            yield f"{did} {peers}{group[-1].manner}"
+        deeds = {fact.line: fact.deed for fact in facts if not isinstance(fact, PeersChanged)}
         for deed, times in Counter(deeds.values()).items():
             yield deed.replace("one message", count(times, "message"))
 
     def _by_peers(self, facts: Sequence[PeersChanged]) -> dict[str, list[PeersChanged]]:
         """Merge the facts for each kind of change, and group them by the phrase for their peers."""
         found: dict[str, list[PeersChanged]] = {}
-        for change in dict.fromkeys((one.change, bool(one.within)) for one in facts):
-            alike = [one for one in facts if (one.change, bool(one.within)) == change]
-            peers = sorted({peer for one in alike for peer in one.peers})
-            told = replace(alike[0], peers=peers, lost_disk=all(one.lost_disk for one in alike))
-            found.setdefault(self._name(peers), []).append(told)
+        for change in dict.fromkeys((fact.change, bool(fact.within)) for fact in facts):
+            alike = [fact for fact in facts if (fact.change, bool(fact.within)) == change]
+            peers = sorted({peer for fact in alike for peer in fact.peers})
+            combined = replace(
+                alike[0], peers=peers, lost_disk=all(fact.lost_disk for fact in alike)
+            )
+            found.setdefault(self._name(peers), []).append(combined)
         return found
 
     def _name(self, peers: Sequence[int]) -> str:
@@ -167,9 +171,9 @@ class Headline(NamedTuple):
         """
         if not self.operation:
             return ""
-        for one in self.steps:
-            if isinstance(one, PeersChanged) and one.error:
-                return f"{name_peers(one.peers)} raised an exception in {one.handler}"
+        for fact in self.steps:
+            if isinstance(fact, PeersChanged) and fact.error:
+                return f"{name_peers(fact.peers)} raised an exception in {fact.handler}"
         if (earlier := self._find(KeyInTheWay)) and earlier.writer:
             did = OPERATIONS[earlier.operation].participle
             return f"operation {earlier.writer} {did} {earlier.key} at tick {earlier.tick}"
@@ -184,14 +188,14 @@ class Headline(NamedTuple):
     @property
     def _named(self) -> set[int]:
         """The peers that the root causes affect."""
-        faults = (one.named for one in self._incidents if isinstance(one, FaultActive))
+        faults = (fact.named for fact in self._incidents if isinstance(fact, FaultActive))
         return {
-            peer for some in (*faults, *(one.peers for one in self._incidents)) for peer in some
+            peer for group in (*faults, *(fact.peers for fact in self._incidents)) for peer in group
         }
 
     @property
     def _are_stops(self) -> bool:
-        changes = [getattr(one, "change", "") for one in self._incidents]
+        changes = [getattr(fact, "change", "") for fact in self._incidents]
         return bool(changes) and {*changes} <= {"crashed", "leaving", "left"}
 
     def _peer(self, peer: int) -> str:
@@ -237,7 +241,7 @@ class Headline(NamedTuple):
 
     def _detection(self, is_wrong: bool) -> str:
         """Return a clause for the last suspicion or removal among the facts, or "" if none."""
-        found = [one for one in (*self.steps, *self.said) if isinstance(one, MemberDetected)]
+        found = [fact for fact in (*self.steps, *self.said) if isinstance(fact, MemberDetected)]
         if not found:
             return ""
         last, how = found[-1], ""
@@ -326,8 +330,8 @@ class Headline(NamedTuple):
 
 
 def _did(changes: Sequence[PeersChanged]) -> str:
-    deeds = [one.verb + one.manner for one in changes]
-    return ", and ".join(deeds) if any(one.within for one in changes) else join_words(deeds)
+    deeds = [change.verb + change.manner for change in changes]
+    return ", and ".join(deeds) if any(change.within for change in changes) else join_words(deeds)
 
 
 def _when(trigger: Trigger) -> str:

@@ -168,9 +168,9 @@ class IncidentOrigin(Fact, frozen=True):
         if self.by == "settings":
             return "The settings of the scenario schedule that; it has no AT line."
         origins = {
-            "you {}": [self.deeds.get(one, f"injected {one}") for one in self.injected],
+            "you {}": [self.deeds.get(line, f"injected {line}") for line in self.injected],
             "the scenario has {}": self.written,
             "the course's test does {}": self.of_test,
         }
-        parts = [form.format(join_words(some, NAMED)) for form, some in origins.items() if some]
+        parts = [form.format(join_words(lines, NAMED)) for form, lines in origins.items() if lines]
         return f"{capitalize(join_words(parts))}."

@@ -23,7 +23,9 @@ class LongValues:
 
     def value(self, shown: str, field: str = "") -> str:
         """Return `shown`, or a phrase such as `the same log` if an earlier field had that value."""
-        same = next((one for one in (field, *self._known) if self._known.get(one) == shown), None)
+        same = next(
+            (name for name in (field, *self._known) if self._known.get(name) == shown), None
+        )
         return shown if same is None else "the same" if same == field else f"the same {same}"
 
     def call(self, name: str, fields: Fields) -> str:

@@ -31,8 +31,8 @@ class LastHeartbeat(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        way = f" by way of {peer_list(self.via)}" if self.via else ""
-        return f"The last heartbeat of peer {self.member} reached {peer_list(self.peers)}{way}."
+        route = f" by way of {peer_list(self.via)}" if self.via else ""
+        return f"The last heartbeat of peer {self.member} reached {peer_list(self.peers)}{route}."
 
 
 class NoHeartbeat(Fact, frozen=True):
@@ -152,16 +152,16 @@ class DetectionJudged(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        it = "The suspicion" if self.verb == "suspect" else "The removal"
+        subject = "The suspicion" if self.verb == "suspect" else "The removal"
         if self.stands_alone:
-            it += f" of peer {self.member} by {peer_list(self.peers)} at tick {self.tick}"
+            subject += f" of peer {self.member} by {peer_list(self.peers)} at tick {self.tick}"
         due = f", and came {because(self.lines, self.deeds)}" if self.lines else ""
         if self.down is None:
             again = "" if self.back is None else f" again since tick {self.back}"
-            return f"{it} was wrong{due}: peer {self.member} was up{again}."
+            return f"{subject} was wrong{due}: peer {self.member} was up{again}."
         if self.is_cause:
-            return f"{it} was right{due}."
-        return f"{it} was right all the same: {self.down.clause}."
+            return f"{subject} was right{due}."
+        return f"{subject} was right all the same: {self.down.clause}."
 
 
 class LastNews(Fact, frozen=True):
@@ -276,5 +276,5 @@ class MembersNoticed(Fact, frozen=True):
     @property
     def text(self) -> str:
         until = f", the last at tick {self.until}" if self.until > self.tick else ""
-        some = verb(len(self.members), "", "some of ") + peer_set(self.members)
-        return f"{capitalize(peer_set(self.peers))} {self.how} {some}{until}."
+        members = verb(len(self.members), "", "some of ") + peer_set(self.members)
+        return f"{capitalize(peer_set(self.peers))} {self.how} {members}{until}."

@@ -123,7 +123,7 @@ class MessageHindered(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        because = join_words(one.clause for one in self.faults)
+        because = join_words(fault.clause for fault in self.faults)
         return f"It was {self.fate}{f', because {because}' if because else ''}."
 
 
@@ -218,8 +218,8 @@ class MessagesMissed(Fact, frozen=True):
         if self.fate == "down":
             had = "{} at tick {}".format(*self.down) if self.down else "not started"
             fate = f"sent in vain: the receiver had {had}"
-        way = f"from {peer_set(self.sources)} to {peer_set(self.peers)}"
+        route = f"from {peer_set(self.sources)} to {peer_set(self.peers)}"
         return (
-            f"{pluralize(self.count, 'message')}{whose} {way} ({join_words(self.names, NAMED)}) "
+            f"{pluralize(self.count, 'message')}{whose} {route} ({join_words(self.names, NAMED)}) "
             f"{verb(self.count, 'was', 'were')} {fate}."
         )

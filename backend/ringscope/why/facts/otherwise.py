@@ -60,10 +60,10 @@ class OperationsUnchanged(Fact, frozen=True):
     def text(self) -> str:
         if not self.others:
             return f"Without that, every operation up to tick {self.tick} has the same outcome."
-        some = (
+        operations = (
             f"{verb(len(self.others), 'operation', 'operations')} {join_words(self.others, NAMED)}"
         )
-        return f"Without that, {some} would have had another outcome."
+        return f"Without that, {operations} would have had another outcome."
 
 
 class PropertyOtherwise(Fact, frozen=True):

@@ -138,11 +138,11 @@ def describe_no_replies(reasons: Sequence[NoReplyReason]) -> str:
     """Combine the reasons why replicas did not reply into one clause, without duplicates."""
     clauses = [*dict.fromkeys(filter(None, map(_no_reply_clause, reasons)))]
     # The last reason names the peers that were the slowest to hand over.
-    if waits := [one.named for one in reasons if one.why == "hand-over"]:
+    if waits := [reason.named for reason in reasons if reason.why == "hand-over"]:
         clauses.append(f"waiting for {peer_set(waits[-1])} to hand the key over")
-    if writers := dict.fromkeys(one.writer for one in reasons if one.writer):
-        some = verb(len(writers), "operation", "operations")
-        clauses.append(f"{some} {join_words(writers)} had a lease on the key")
+    if writers := dict.fromkeys(reason.writer for reason in reasons if reason.writer):
+        noun = verb(len(writers), "operation", "operations")
+        clauses.append(f"{noun} {join_words(writers)} had a lease on the key")
     return join_words(clauses)
 
 
@@ -210,11 +210,11 @@ class RoundTally(Fact, frozen=True):
     @property
     def _clause(self) -> str:
         replied, replicas = len(self.replied), len(self.peers)
-        some, in_time = _share(replied, replicas), ""
+        share, in_time = _share(replied, replicas), ""
         if self.outcome is None:
             in_time = " so far"
         elif replied < min(self.quorum, replicas):
-            some, in_time = f"only {some}" if replied else some, " in time"
+            share, in_time = f"only {share}" if replied else share, " in time"
             if self.outcome == "success":  # The coordinator did not wait, so no replica was late.
                 in_time = " by then"
         did = {
@@ -226,7 +226,7 @@ class RoundTally(Fact, frozen=True):
             did, in_time = "gave a reply that counted", ""
         name = "query" if self.round == "query" else "write"
         yet = "but" if replied == replicas < self.quorum else "and"
-        return f"in the {name} round {some} {did}{in_time}, {yet} a quorum is {self.quorum}"
+        return f"in the {name} round {share} {did}{in_time}, {yet} a quorum is {self.quorum}"
 
     @property
     def text(self) -> str:

@@ -37,10 +37,10 @@ def claim_steps(
     ticks = story_ticks(rerun, found.tick)
     handlers = record_story(rerun, ticks, found.peers[:_SYMPTOMS])
     calls, symptoms = handlers.calls(ticks.start, found.tick), [*_symptoms(handlers, found)]
-    written = {one.new for call in symptoms for one in call.changes if "'" in one.new}
+    written = {change.new for call in symptoms for change in call.changes if "'" in change.new}
     story = Story(rerun.cache.operations, calls, symptoms, written, is_stuck)
     story.show({call.peer: call for call in reversed(symptoms)}.values(), _SYMPTOMS - 1)
-    story.show((one for one in symptoms if one.name != "start" or one.is_restart), 1)
+    story.show((call for call in symptoms if call.name != "start" or call.is_restart), 1)
     story.show(behind(symptoms[0] if symptoms else None, 1))
     story.show_causes(roots, incidents, found.tick)
     steps = story.steps()
@@ -56,9 +56,11 @@ def _symptoms(handlers: HandlerTracker, found: Counterexample) -> Iterator[Handl
     """Yield the calls that last changed the values which the condition reads, latest first."""
     for change in reversed(found.last_changes(_CHANGES)):
         names = {*map(stem, change.places())}
-        calls = [one for one in handlers.calls(change.tick, change.tick) if one.peer == change.peer]
+        calls = [
+            call for call in handlers.calls(change.tick, change.tick) if call.peer == change.peer
+        ]
         changes = {call: [*call.changes, *store_changes(call)] for call in calls}
-        named = [call for call in calls if names & {stem(one.name) for one in changes[call]}]
+        named = [call for call in calls if names & {stem(change.name) for change in changes[call]}]
         acting = [call for call in calls if changes[call]]
         yield from (named or acting)[-1:]
 
@@ -71,8 +73,10 @@ def error_steps(rerun: Rerun, peer: int, tick: int) -> list[ExplanationStep]:
     ticks, scenario = story_ticks(rerun, tick), rerun.scenario
     handlers = record_story(rerun, ticks, [peer])
     calls = handlers.calls(ticks.start, tick)
-    own = [one for one in calls if (one.peer, one.tick) == (peer, tick)]
-    failed = [one for one in own if any(isinstance(event, NodeFailed) for event in one.events)]
+    peer_calls = [call for call in calls if (call.peer, call.tick) == (peer, tick)]
+    failed = [
+        call for call in peer_calls if any(isinstance(event, NodeFailed) for event in call.events)
+    ]
     if not failed:
         return []
     if not (scenario.capabilities.shows_variables and failed[0].is_handler):

@@ -46,27 +46,25 @@ class LineMentions(NamedTuple):
     tests: bool
 
 
-_NOTHING = LineMentions(frozenset(), frozenset(), False, False)
+_NOTHING = LineMentions(frozenset(), frozenset(), writes=False, tests=False)
 
 
 @lru_cache(maxsize=1024)
 def _mentions(code: CodeType) -> dict[int, LineMentions]:
     starts, number = dict(dis.findlinestarts(code)), code.co_firstlineno
     by_line: dict[int, list[dis.Instruction]] = defaultdict(list)
-    for one in dis.get_instructions(code):
-        number = starts.get(one.offset) or number
-        by_line[number].append(one)
+    for instruction in dis.get_instructions(code):
+        number = starts.get(instruction.offset) or number
+        by_line[number].append(instruction)
     found = {}
-    for number, some in by_line.items():
-        named = [one.argval for one in some if one.opcode in dis.hasname]
+    for number, ops in by_line.items():
+        named = [op.argval for op in ops if op.opcode in dis.hasname]
         names = frozenset(named)
-        for constant in (
-            code.co_consts[one.arg or 0] for one in some if one.opcode in dis.hasconst
-        ):
+        for constant in (code.co_consts[op.arg or 0] for op in ops if op.opcode in dis.hasconst):
             # The names of keyword arguments are one constant, a tuple.
             named += constant if type(constant) is tuple else [constant]
-        words = frozenset(one for one in named if isinstance(one, str))
-        writes = bool(words & _MUTATORS) or any(one.opname in _WRITES for one in some)
-        tests = any("JUMP" in one.opname and "_IF_" in one.opname for one in some)
+        words = frozenset(word for word in named if isinstance(word, str))
+        writes = bool(words & _MUTATORS) or any(op.opname in _WRITES for op in ops)
+        tests = any("JUMP" in op.opname and "_IF_" in op.opname for op in ops)
         found[number] = LineMentions(words, names, writes, tests)
     return found

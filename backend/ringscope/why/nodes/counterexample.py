@@ -61,13 +61,15 @@ class ValueChange(NamedTuple):
     def news(self) -> ValuesHeld:
         """Return a fact with the new or changed values, and the entries that have disappeared."""
         old = self.old or {}
-        new = {name: one for name, one in self.new.items() if old.get(name) != one}
-        return ValuesHeld(self.tick, (self.peer,), new, [one for one in old if one not in self.new])
+        new = {name: value for name, value in self.new.items() if old.get(name) != value}
+        return ValuesHeld(
+            self.tick, (self.peer,), new, [label for label in old if label not in self.new]
+        )
 
     def places(self) -> list[str]:
         """Return the variables and entries that changed. A set element is reported as its set."""
         news = self.news()
-        return [self.sets.get(one, one) for one in (*news.values, *news.missing)]
+        return [self.sets.get(label, label) for label in (*news.values, *news.missing)]
 
 
 class Counterexample(NamedTuple):
@@ -92,21 +94,25 @@ class Counterexample(NamedTuple):
     def held(self) -> list[ValuesHeld]:
         """Return the values as facts. Peers with equal values share one fact."""
         every = [
-            *((*one, True) for one in self.remains),
-            *((*one, False) for one in self.values.items()),
+            *((*item, True) for item in self.remains),
+            *((*item, False) for item in self.values.items()),
         ]
         places = dict.fromkeys(place for _, values, _ in every for place in values)
         facts = (
-            ValuesHeld(self.tick, (peer,), own, [one for one in places if one not in own], is_past)
-            for peer, own, is_past in every
+            ValuesHeld(
+                self.tick, (peer,), held, [label for label in places if label not in held], is_past
+            )
+            for peer, held, is_past in every
         )
         return merged(facts)[:_NAMED] if places else []
 
     def last_changes(self, most: int) -> list[ValueChange]:
         """Return the last `most` changes of each of the first few peers, in order of time."""
         peers = self.peers[:_NAMED]
-        last = [one for p in peers for one in [c for c in self.changes if c.peer == p][-most:]]
-        return sorted(last, key=lambda one: one[:2])
+        last = [
+            change for p in peers for change in [c for c in self.changes if c.peer == p][-most:]
+        ]
+        return sorted(last, key=lambda change: change[:2])
 
 
 def find_counterexample(rerun: Rerun, claim: Claim, tick: int, was_true: bool) -> Counterexample:
@@ -120,7 +126,7 @@ def find_counterexample(rerun: Rerun, claim: Claim, tick: int, was_true: bool) -
     error = after.refute(peers, kept)
     # The condition behaves differently with proxies, so show all attributes of all peers.
     if error is None or (error and error != after.own_error()):
-        names = [*dict.fromkeys(n for one in after.nodes.values() for n in attributes_of(one))]
+        names = [*dict.fromkeys(n for node in after.nodes.values() for n in attributes_of(node))]
     else:
         if was_true and tick > 0:
             before = _Scene(claim, _cluster_after(rerun, tick - 1), tick - 1, was_true)
@@ -133,7 +139,7 @@ def find_counterexample(rerun: Rerun, claim: Claim, tick: int, was_true: bool) -
         names = [name for name in names if not name.startswith("_")] or names
     view = _View(names, kept, [after.nodes[peer] for peer in peers])
     values = {peer: view.values(after.nodes[peer]) for peer in peers if peer > 0}
-    remains = [(after.nodes[one].id, view.values(after.nodes[one])) for one in peers if one < 0]
+    remains = [(after.nodes[peer].id, view.values(after.nodes[peer])) for peer in peers if peer < 0]
     found = Counterexample(tick, values, (), remains)
     return found._replace(changes=[*_changes(rerun, view, found.peers[:_NAMED], tick)])
 
@@ -151,12 +157,12 @@ class _Scene:
         host = _host(cluster)
         self._claim, self._code, self._is_invariant = claim, host.code, is_invariant
         paused = self._paused = cluster.active_faults.resting_peers(tick)
-        running = [one for one in host.nodes if one.is_running]
+        running = [runner for runner in host.nodes if runner.is_running]
         if is_invariant and not claim.sees_pauses:
             running = without_overdue(tick, running, paused)
-        self.nodes = {one.node.id: one.node for one in running}
+        self.nodes = {runner.node.id: runner.node for runner in running}
         if claim.sees_crashes:
-            self.nodes |= {-number: one for number, one in enumerate(host.claims.crashed, 1)}
+            self.nodes |= {-number: node for number, node in enumerate(host.claims.crashed, 1)}
         self.read: dict[str, list[object]] = {}
 
     def own_error(self) -> str | None:
@@ -169,12 +175,12 @@ class _Scene:
         Returns None if it is true, an empty string if it is false, or the text of its exception.
         """
         self.read = defaultdict(list)
-        some = (peer for peer in sorted(peers, key=abs) if peer in self.nodes)
-        return self._ask({one: _StandIn(self.nodes[one], kept, self.read) for one in some})
+        visible = (peer for peer in sorted(peers, key=abs) if peer in self.nodes)
+        return self._ask({peer: _StandIn(self.nodes[peer], kept, self.read) for peer in visible})
 
     def _ask(self, nodes: Mapping[int, Any]) -> str | None:
         running = [node for peer, node in nodes.items() if peer > 0]
-        extras = self._claim.extras(self._paused, (nodes[one] for one in nodes if one < 0))
+        extras = self._claim.extras(self._paused, (nodes[peer] for peer in nodes if peer < 0))
         return refute(self._code, self._claim, running, extras, self._is_invariant)
 
 
@@ -201,12 +207,14 @@ def _narrow(before: _Scene, after: _Scene, error: str) -> tuple[list[int], _Kept
 
     peers = [*after.nodes]
     if len(peers) <= _MAX_TRIED:
-        peers = fewest(lambda some: bool(some) and shows(some, None), peers) or peers
+        peers = fewest(lambda group: bool(group) and shows(group, None), peers) or peers
     after.refute(peers, None)
-    keys = [*dict.fromkeys(k for some in after.read.values() for one in some for k in _keys(one))]
+    keys = [
+        *dict.fromkeys(k for group in after.read.values() for value in group for k in _keys(value))
+    ]
     if not 0 < len(keys) <= _MAX_TRIED or shows(peers, ()):
         return peers, None
-    return peers, {*fewest(lambda some: shows(peers, {*some}), keys)} or None
+    return peers, {*fewest(lambda group: shows(peers, {*group}), keys)} or None
 
 
 def _find_unsatisfied(scene: _Scene) -> list[int]:
@@ -220,7 +228,10 @@ def _find_unsatisfied(scene: _Scene) -> list[int]:
     everyone = [*scene.nodes]
     if len(everyone) > _MAX_TRIED:
         return everyone
-    running, crashed = [one for one in everyone if one > 0], [one for one in everyone if one < 0]
+    running, crashed = (
+        [peer for peer in everyone if peer > 0],
+        [peer for peer in everyone if peer < 0],
+    )
 
     def is_true_for(peers: Sequence[int]) -> bool:
         return scene.refute([*peers, *crashed], None) is None
@@ -239,8 +250,8 @@ def _keys(value: object, depth: int = _DEPTH) -> Iterator[object]:
     if isinstance(value, set | frozenset):
         yield from sorted(value, key=describe)
     elif isinstance(value, dict) and depth:
-        for key, one in value.items():
-            yield from (key, *_keys(one, depth - 1))
+        for key, item in value.items():
+            yield from (key, *_keys(item, depth - 1))
 
 
 def _only(value: Any, kept: Collection[object], depth: int = _DEPTH) -> object:
@@ -250,9 +261,9 @@ def _only(value: Any, kept: Collection[object], depth: int = _DEPTH) -> object:
         return value
     smaller = copy(value)  # Copy and clear, so that a defaultdict stays a defaultdict.
     smaller.clear()
-    for key, one in value.items():
+    for key, item in value.items():
         if key in kept:
-            smaller[key] = _only(one, kept, depth - 1)
+            smaller[key] = _only(item, kept, depth - 1)
     return smaller
 
 
@@ -282,11 +293,13 @@ class _View:
     def _entries(self, name: str, value: object, depth: int) -> Iterator[tuple[str, str]]:
         kept = self._kept
         if kept is not None and isinstance(value, dict) and depth:
-            for key, one in value.items():
+            for key, item in value.items():
                 if key in kept:
-                    yield from self._entries(f"{name}[{describe(key)}]", one, depth - 1)
+                    yield from self._entries(f"{name}[{describe(key)}]", item, depth - 1)
         elif kept is not None and isinstance(value, set | frozenset):
-            for place in sorted(f"{describe(one)} in {name}" for one in value if one in kept):
+            for place in sorted(
+                f"{describe(element)} in {name}" for element in value if element in kept
+            ):
                 self.sets[place] = name
                 yield place, ""
         else:
@@ -308,13 +321,13 @@ def _first_difference(lists: Sequence[Any]) -> int:
 
     Returns 0 if they are equal, are not all lists or tuples, or are short enough to show whole.
     """
-    if len(lists) < 2 or not all(isinstance(one, list | tuple) for one in lists):
+    if len(lists) < 2 or not all(isinstance(items, list | tuple) for items in lists):
         return 0
-    if all(len(describe(one, room=SHOWN_CHARACTERS)) <= SHOWN_CHARACTERS // 2 for one in lists):
+    if all(len(describe(items, room=SHOWN_CHARACTERS)) <= SHOWN_CHARACTERS // 2 for items in lists):
         return 0
     columns = enumerate(zip(*lists, strict=False))
     shortest = min(map(len, lists))
-    index = next((i for i, some in columns if len({*map(describe, some)}) > 1), shortest)
+    index = next((i for i, column in columns if len({*map(describe, column)}) > 1), shortest)
     return 0 if index == max(map(len, lists)) else index
 
 
@@ -324,7 +337,7 @@ def _changes(rerun: Rerun, view: _View, peers: Sequence[int], last: int) -> Iter
     for tick in replace(rerun, cache=RerunCache()).ticks(last + 1):
         host = _host(tick.cluster)
         # If a peer crashes inside a handler, its last change is visible only in the crashed node.
-        for node in (one for one in host.claims.crashed[crashes:] if one.id in peers):
+        for node in (node for node in host.claims.crashed[crashes:] if node.id in peers):
             old, new = known[node.id][1] if node.id in known else None, view.values(node)
             if new != old and (new or old):
                 yield ValueChange(tick.number, node.id, old, new, view.sets)

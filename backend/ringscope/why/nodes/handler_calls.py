@@ -157,8 +157,8 @@ class HandlerTracker:
             _WATCHERS[rerun.scenario.capabilities.kind](self, cluster)
             return cluster
 
-        own = replace(rerun, new_cluster=new_cluster, cache=RerunCache())
-        for tick in own.ticks(until, traced=self.watched):
+        watched_rerun = replace(rerun, new_cluster=new_cluster, cache=RerunCache())
+        for tick in watched_rerun.ticks(until, traced=self.watched):
             rerun.cache.on_tick(tick)
             if tick.number in self.watched:
                 self._link(tick)
@@ -187,12 +187,12 @@ class HandlerTracker:
 
         def watch(call: CppCall) -> None:
             changes = [
-                StateChange("added", "members", new=str(one))
+                StateChange("added", "members", new=str(member))
                 if type(event) is MembersJoined
-                else StateChange("removed", "members", old=str(one))
+                else StateChange("removed", "members", old=str(member))
                 for event in call.events
                 if isinstance(event, MembersJoined | MembersRemoved)
-                for one in event.members
+                for member in event.members
             ]
             logged = logged_members(call.records) if call.peer in self.detailed else ()
             places = {member: host.code.lines.origin(stack) for member, _, stack in logged}
@@ -259,15 +259,17 @@ class HandlerTracker:
     def _link(self, tick: ComputedTick) -> None:
         """Attach to each call of `tick` its sent and handled messages, and its exception."""
         sent, received, _ = self._messages.on_tick(tick)
-        for one in sent:
-            content: Any = tick.cluster.network.sent_in(one.layer)[one.original][2]
-            message = self._in_flight[one.id] = SentMessage(one, content, self._senders[content])
+        for traced in sent:
+            content: Any = tick.cluster.network.sent_in(traced.layer)[traced.original][2]
+            message = self._in_flight[traced.id] = SentMessage(
+                traced, content, self._senders[content]
+            )
             message.sender.sent.append(message)
         # A message and its duplicates have the same key, so each key has a list.
         arrived: dict[object, list[SentMessage]] = defaultdict(list)
-        for one in received:
-            message = self._in_flight.pop(one.id)
-            arrived[one.source, one.target, message.content].append(message)
+        for traced in received:
+            message = self._in_flight.pop(traced.id)
+            arrived[traced.source, traced.target, message.content].append(message)
         calls = self._calls[tick.number]
         for call in calls:
             if same := arrived.get(call.handled):
@@ -298,14 +300,16 @@ _WATCHERS = {
 
 def changed_members(call: HandlerCall, kind: type[MembersJoined | MembersRemoved]) -> list[int]:
     """Return the members that a call added to its peer's list or removed, depending on `kind`."""
-    old, new = ({*(one.get("members") or ())} for one in (call.before, call.after))
-    logged = (int(one) for event in call.events if isinstance(event, kind) for one in event.members)
+    old, new = ({*(state.get("members") or ())} for state in (call.before, call.after))
+    logged = (
+        int(member) for event in call.events if isinstance(event, kind) for member in event.members
+    )
     return sorted({*logged, *(new - old if kind is MembersJoined else old - new)})
 
 
 def operation_ticks(operations: Sequence[OperationStarted], timeout: int) -> set[int]:
     """Return all ticks from the start of each operation to its timeout, inclusive."""
-    starts = {one.tick for one in operations}
+    starts = {started.tick for started in operations}
     return {tick for start in starts for tick in range(start, start + timeout + 1)}
 
 
@@ -380,7 +384,7 @@ class _WatchedRunner(NodeRunner):
 
     def waking(self) -> list[str]:
         """Return the names of the handlers that will run by themselves: timers, and `tick`."""
-        names = [getattr(one.handler, "__name__", "a function") for one in self.timers]
+        names = [getattr(timer.handler, "__name__", "a function") for timer in self.timers]
         return [*dict.fromkeys([*names, "tick"] if self._tick else names)]
 
     def _is_own(self, code: CodeType) -> bool:
@@ -407,7 +411,7 @@ def _changes(call: HandlerCall) -> list[StateChange]:
     """
     try:
         changes = differences(call.before, call.after)
-        return [one for one in changes if one.name != "store" or call.is_restart]
+        return [change for change in changes if change.name != "store" or call.is_restart]
     except Exception:  # The user's `__eq__` or `__repr__` may raise.
         call.is_complete = False
         return []
@@ -416,4 +420,4 @@ def _changes(call: HandlerCall) -> list[StateChange]:
 def _by_name(handler: Callable[..., object], arguments: Sequence[object]) -> dict[str, object]:
     body = getattr(handler, "__code__", None)
     names = body.co_varnames[hasattr(handler, "__self__") : body.co_argcount] if body else ()
-    return {name: copy_value(one) for name, one in zip(names, arguments, strict=False)}
+    return {name: copy_value(argument) for name, argument in zip(names, arguments, strict=False)}

@@ -29,7 +29,9 @@ _MAX_STEPS = 16
 def trigger_of(call: HandlerCall) -> Trigger:
     """Describe what triggered a handler call: a message, a client, a timer or a restart."""
     if call.handled is None:
-        shown = tuple((name, show(one)) for name, one in call.arguments.items() if name != "client")
+        shown = tuple(
+            (name, show(value)) for name, value in call.arguments.items() if name != "client"
+        )
         return Trigger(call.name, is_restart=call.is_restart, name=call.name, fields=shown)
     sender, _, message = call.handled
     traced = call.cause.traced if call.cause else None
@@ -43,7 +45,7 @@ def trigger_of(call: HandlerCall) -> Trigger:
 def _fields(message: object) -> Fields:
     """Return the named fields of a Python node's message. Other messages have none."""
     named = message.fields() if type(message) is NodeMessage else {}
-    return tuple((name, show(one)) for name, one in named.items())
+    return tuple((name, show(value)) for name, value in named.items())
 
 
 def call_fact(
@@ -57,21 +59,25 @@ def call_fact(
     for message in call.sent:
         if not message.traced.is_copy:
             alike[message.content.kind, message.content.text()].append(message)
-    ends = [one for one in call.events if isinstance(one, OperationEnded)]
-    errors = [one for one in call.events if isinstance(one, NodeFailed)]
+    ends = [event for event in call.events if isinstance(event, OperationEnded)]
+    errors = [event for event in call.events if isinstance(event, NodeFailed)]
     return HandlerRan(
         call.tick,
         (call.peer,),
         trigger_of(call),
         (*call.changes, *store_changes(call)),
         tuple(
-            Sending(*what, tuple(one.traced.target for one in some), _fields(some[0].content))
-            for what, some in alike.items()
+            Sending(
+                *kind_and_text,
+                tuple(message.traced.target for message in group),
+                _fields(group[0].content),
+            )
+            for kind_and_text, group in alike.items()
         ),
-        tuple(_answering(one, (operations or {}).get(one.transaction)) for one in ends),
-        error="".join(f"{one.file}:{one.line}: {one.error}" for one in errors[:1]),
+        tuple(_answering(ended, (operations or {}).get(ended.transaction)) for ended in ends),
+        error="".join(f"{error.file}:{error.line}: {error.error}" for error in errors[:1]),
         is_complete=call.is_complete,
-        goes_on=any(one.peer_goes_on for one in errors[:1]),
+        goes_on=any(error.peer_goes_on for error in errors[:1]),
     )
 
 
@@ -111,7 +117,7 @@ def call_steps(calls: Iterable[HandlerCall]) -> list[ExplanationStep]:
     alike: dict[HandlerRan, list[HandlerCall]] = defaultdict(list)
     for call in calls:
         alike[replace(call_fact(call), peers=())].append(call)
-    steps = [group_step(some, fact) for fact, some in alike.items()]
+    steps = [group_step(group, fact) for fact, group in alike.items()]
     if len(steps) > _MAX_STEPS + 1:
         middle = slice(_MAX_STEPS // 2, -_MAX_STEPS // 2)
         first, *_, last = steps[middle]
@@ -121,4 +127,8 @@ def call_steps(calls: Iterable[HandlerCall]) -> list[ExplanationStep]:
 
 def unhandled(messages: Iterable[SentMessage], until: int) -> list[TracedMessage]:
     """Return the messages that no handler had received by tick `until`."""
-    return [one.traced for one in messages if one.receiver is None or one.receiver.tick > until]
+    return [
+        message.traced
+        for message in messages
+        if message.receiver is None or message.receiver.tick > until
+    ]

@@ -36,17 +36,17 @@ class NodeDetection(FoundDetection):
         handlers = HandlerTracker(range(first, tick + 1), detailed=[self._observer])
         handlers.play(self._rerun, tick + 1)
         calls = handlers.calls(first, tick)
-        own = [call for call in calls if call.peer == self._observer]
-        decisive = next(filter(self._decides, reversed(own)), None)
+        observer_calls = [call for call in calls if call.peer == self._observer]
+        decisive = next(filter(self._decides, reversed(observer_calls)), None)
         news = last_news(handlers, self._observer, self._member, range(first, tick + 1), decisive)
-        sent = [one for call in calls if call.tick >= news.tick for one in call.sent]
+        sent = [message for call in calls if call.tick >= news.tick for message in call.sent]
         missing = MissingMessages(
             unhandled(filter(self._concerns_member, sent), tick), incidents, tick
         )
         stop = incidents.last(self._member, tick, *ABSENCES)
         stops = [stop] if stop and stop.is_active(first, tick) else []
         faults = incidents.faults_during(news.tick, tick)
-        stalls = [one for one in faults if any(blocks_turns(one, peer) for peer in pair)]
+        stalls = [fault for fault in faults if any(blocks_turns(fault, peer) for peer in pair)]
         found = self._needed([*stops, *stalls, *missing.incidents])
         causes = found.roots
         reasons = [*incident_steps(causes)] or [*incident_steps(stops, "cause")]
@@ -67,7 +67,7 @@ class NodeDetection(FoundDetection):
             return False
         if self._verb == "remove":
             return self._member in changed_members(call, MembersRemoved)
-        old, new = (one.get("suspects") or () for one in (call.before, call.after))
+        old, new = (state.get("suspects") or () for state in (call.before, call.after))
         return self._member in new and self._member not in old
 
     def _how(
@@ -94,12 +94,16 @@ def last_news(
     member. Calls after `end` are ignored. If there is no update, the step says so.
     """
     calls, peers = handlers.calls(ticks.start, ticks[-1]), (observer,)
-    own = [
-        one for one in calls if one.peer == observer and (end is None or one.number <= end.number)
+    observer_calls = [
+        call
+        for call in calls
+        if call.peer == observer and (end is None or call.number <= end.number)
     ]
-    for call in reversed(own):
+    for call in reversed(observer_calls):
         sender, entries = call.handled[0] if call.handled else 0, call.after.get("members")
-        is_set = any((one.name, one.entry) == ("members", f"[{member}]") for one in call.changes)
+        is_set = any(
+            (change.name, change.entry) == ("members", f"[{member}]") for change in call.changes
+        )
         if is_set and isinstance(entries, dict) and member in entries:
             fact = LastNews(call.tick, peers, member, sender, entry=show(entries[member]))
         elif call.handled and sender == member:

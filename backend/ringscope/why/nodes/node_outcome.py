@@ -47,9 +47,14 @@ def _lineage_steps(traced: TracedOperation, part: Part) -> list[ExplanationStep]
 
     `part` is the role of the request's step.
     """
-    one = traced.started
+    started = traced.started
     asked = ClientAsked(
-        one.tick, (one.coordinator,), one.transaction, one.kind, one.key, one.request
+        started.tick,
+        (started.coordinator,),
+        started.transaction,
+        started.kind,
+        started.key,
+        started.request,
     )
     calls = call_steps(traced.lineage.calls)
     return in_order([new_step(asked, part)], calls, _missing(traced).steps())
@@ -82,7 +87,7 @@ class NodeOutcome(ExplainedOutcome):
         if self._ended.outcome == "lost":
             return self._coordinator_stop()
         missing = _missing(self._traced), *self._other_messages.values()
-        return [*dict.fromkeys(one for some in missing for one in some.incidents)]
+        return [*dict.fromkeys(incident for group in missing for incident in group.incidents)]
 
     def _mechanism(self) -> OutcomeFact:
         ended, (calls, answer) = self._ended, self._traced.lineage
@@ -102,23 +107,23 @@ class NodeOutcome(ExplainedOutcome):
         """Return the steps between the root causes and the effect."""
         others = [
             step
-            for number, some in self._other_messages.items()
-            for step in some.steps(number, meanwhile=not number)
+            for number, group in self._other_messages.items()
+            for step in group.steps(number, meanwhile=not number)
         ]
-        offered = self._run.rerun.scenario.capabilities
-        if offered.shows_variables and (self.wrong or self._is_calm_timeout or self.is_stuck):
+        capabilities = self._run.rerun.scenario.capabilities
+        if capabilities.shows_variables and (self.wrong or self._is_calm_timeout or self.is_stuck):
             story = self._story()
             calls, missing = (
                 story.steps(),
                 [*others, *_missing(self._traced).steps()][:_MAX_MISSING],
             )
-            told = {one.id for step in missing for one in step.messages}
-            rest = (one for one in story.missed if one.id not in told)
+            shown = {message.id for step in missing for message in step.messages}
+            rest = (message for message in story.missed if message.id not in shown)
             missing += [*MissingMessages(rest, self._run.incidents, self._ended.tick).steps()][:1]
             return in_order(self._errors, calls, missing, self._waiting())
-        own = _lineage_steps(self._traced, "root" if self._is_plain else "cause")
+        lineage_steps = _lineage_steps(self._traced, "root" if self._is_plain else "cause")
         copies = self._copy_steps() if self.wrong or self._lacks_copies else ()
-        return in_order(copies, self._before, own, others, self._errors)
+        return in_order(copies, self._before, lineage_steps, others, self._errors)
 
     def _decided(self) -> list[str]:
         peers = [peer for step in self._errors for peer in step.peers]
@@ -136,21 +141,25 @@ class NodeOutcome(ExplainedOutcome):
             return []
         events = [event for call in self._traced.lineage.calls for event in call.events]
         near, known = self._suspects(), self._traced.incidents.until(self._ended.tick)
-        crashes = [one for one in known if one.error and (one in near or one.error in events)]
+        crashes = [
+            incident
+            for incident in known
+            if incident.error and (incident in near or incident.error in events)
+        ]
         return [*incident_steps(crashes, "cause")]
 
     @cached_property
     def _logged(self) -> ReplicasLogged | None:
         """A fact on what the replicas logged for the operation, or None if they logged nothing."""
         traced, started = self._traced, self._traced.started
-        offered = self._run.rerun.scenario.capabilities
+        capabilities = self._run.rerun.scenario.capabilities
         events = (event for call in traced.lineage.calls for event in call.events)
         reports = {
-            one.peer: one.ok
-            for one in events
-            if isinstance(one, ReplicaAnswered) and one.transaction == started.transaction
+            event.peer: event.ok
+            for event in events
+            if isinstance(event, ReplicaAnswered) and event.transaction == started.transaction
         }
-        if not (offered.writes_log and reports):
+        if not (capabilities.writes_log and reports):
             return None
         refused = sorted(peer for peer, ok in reports.items() if not ok)
         return ReplicasLogged(
@@ -168,7 +177,7 @@ class NodeOutcome(ExplainedOutcome):
     def _holds(self, peer: int) -> bool:
         ticks = range(self._started - 1, self._ended.tick + 1)
         copies = (self._traced.copies.get(tick, {}).get(peer) for tick in ticks)
-        return any(one and one.value is not None for one in copies)
+        return any(copy and copy.value is not None for copy in copies)
 
     @property
     def _lacks_copies(self) -> bool:
@@ -184,27 +193,27 @@ class NodeOutcome(ExplainedOutcome):
         handlers, ticks = run.story_handlers, story_ticks(run.rerun, last)
         calls = handlers.calls(ticks.start, last)
         run.alternatives.spend(len(calls))
-        own, answer = handlers.lineage(started, last)
+        lineage_calls, answer = handlers.lineage(started, last)
         if answer:
-            calls = [one for one in calls if one.number <= answer.number]
+            calls = [call for call in calls if call.number <= answer.number]
         others = (
-            [run.operations[one.transaction] for one in self.wrong.others] if self.wrong else []
+            [run.operations[other.transaction] for other in self.wrong.others] if self.wrong else []
         )
         lineages = [
-            handlers.lineage(one, min(last, one.tick + run.timeout)) for one in others[::-1]
+            handlers.lineage(other, min(last, other.tick + run.timeout)) for other in others[::-1]
         ]
-        confirmed = [one.answer for one in lineages if one.answer]
-        storing = [call for one in lineages for call in one.calls if _gained(call)]
-        end = [answer] if answer else [*own[-1:], *own[:1]]
+        confirmed = [lineage.answer for lineage in lineages if lineage.answer]
+        storing = [call for lineage in lineages for call in lineage.calls if _gained(call)]
+        end = [answer] if answer else [*lineage_calls[-1:], *lineage_calls[:1]]
         written = {text for call in storing for text in _gained(call)}
         # On a ring each key has its own replicas, so calls for other keys are irrelevant. That is
         # not so for a shared log, which mixes all keys.
-        aside = {
-            one
-            for one in (calls if run.rerun.scenario.capabilities.uses_ring else ())
-            if one.transaction and run.operations[one.transaction].key != started.key
+        unrelated = {
+            call
+            for call in (calls if run.rerun.scenario.capabilities.uses_ring else ())
+            if call.transaction and run.operations[call.transaction].key != started.key
         }
-        story = Story(run.operations, calls, [*end, *confirmed], written, not self.wrong, aside)
+        story = Story(run.operations, calls, [*end, *confirmed], written, not self.wrong, unrelated)
         story.show([*end, *confirmed[:2]])
         story.show(storing, 1)
         story.show(behind(end[0] if end else None, 1))
@@ -229,20 +238,26 @@ class NodeOutcome(ExplainedOutcome):
         traced, run, until = self._traced, self._run, self._ended.tick
         if self.wrong:
             return {
-                one.transaction: MissingMessages(
-                    unhandled(run.write_handlers.lineage(one, last).messages, last),
+                write.transaction: MissingMessages(
+                    unhandled(run.write_handlers.lineage(write, last).messages, last),
                     traced.incidents,
                     last,
                 )
-                for one in run.contradicted_writes(traced.started)
-                for last in [min(until, one.tick + run.timeout)]
+                for write in run.contradicted_writes(traced.started)
+                for last in [min(until, write.tick + run.timeout)]
             }
-        own = traced.lineage.calls
-        if self._ended.outcome != "timeout" or not own or any(_missing(traced).steps()):
+        calls = traced.lineage.calls
+        if self._ended.outcome != "timeout" or not calls or any(_missing(traced).steps()):
             return {}
         # The last peer that handled the operation may have forwarded it from a timer, as in Raft.
-        sent = [one for call in run.handlers.calls(own[-1].tick, until) for one in call.sent]
-        near = [one for one in sent if own[-1].peer in (one.traced.source, one.traced.target)]
+        sent = [
+            message for call in run.handlers.calls(calls[-1].tick, until) for message in call.sent
+        ]
+        near = [
+            message
+            for message in sent
+            if calls[-1].peer in (message.traced.source, message.traced.target)
+        ]
         return {0: MissingMessages(unhandled(near, until), traced.incidents, until)}
 
     @cached_property
@@ -258,19 +273,19 @@ class NodeOutcome(ExplainedOutcome):
         if self.wrong or self._ended.outcome != "failure" or started.request:
             return []
         others = [
-            one
-            for one in calls.calls[started.key].values()
-            if one.started <= self._ended.tick and one.transaction != started.transaction
+            other
+            for other in calls.calls[started.key].values()
+            if other.started <= self._ended.tick and other.transaction != started.transaction
         ]
         needs_key = OPERATIONS[started.kind].needs_key
-        if needs_key and not any(OPERATIONS[one.kind].stores for one in others):
+        if needs_key and not any(OPERATIONS[other.kind].stores for other in others):
             return [new_step(NeverWritten(started.tick, (), started.key))]
         done = [  # the creates and deletes
-            (one.ended, one.transaction, one.kind)
-            for one in others
-            if one.outcome == "success"
-            if OPERATIONS[one.kind].deletes or not OPERATIONS[one.kind].needs_key
-            if one.ended is not None and one.ended <= self._ended.tick
+            (other.ended, other.transaction, other.kind)
+            for other in others
+            if other.outcome == "success"
+            if OPERATIONS[other.kind].deletes or not OPERATIONS[other.kind].needs_key
+            if other.ended is not None and other.ended <= self._ended.tick
         ]
         if not done or OPERATIONS[max(done)[2]].deletes != needs_key:
             return []  # The last create or delete does not explain the refusal.
@@ -295,22 +310,24 @@ class NodeOutcome(ExplainedOutcome):
         They begin at the operations that a wrong answer contradicts, or else at the last write.
         """
         traced, key = self._traced, self._traced.started.key
-        writes = [one.version[1] for one in traced.stored if one.tick < self._started]
-        begun = [one.tick for one in traced.stored if writes and one.version[1] == writes[-1]]
-        others = [one.started for one in self.wrong.others] if self.wrong else begun
+        writes = [event.version[1] for event in traced.stored if event.tick < self._started]
+        begun = [event.tick for event in traced.stored if writes and event.version[1] == writes[-1]]
+        others = [other.started for other in self.wrong.others] if self.wrong else begun
         since = min(others, default=self._started)
         in_lineage = {event for call in traced.lineage.calls for event in call.events}
-        stored = [one for one in traced.stored if one.tick >= since and one not in in_lineage]
-        facts = [CopiesChanged(one.tick, (one.peer,), key, one.value) for one in stored]
-        for one in self._run.dropped[key]:
-            if since <= one.tick <= traced.last_tick and one not in in_lineage:
-                facts.append(CopiesChanged(one.tick, (one.peer,), key, None, is_dropped=True))
+        stored = [
+            event for event in traced.stored if event.tick >= since and event not in in_lineage
+        ]
+        facts = [CopiesChanged(event.tick, (event.peer,), key, event.value) for event in stored]
+        for event in self._run.dropped[key]:
+            if since <= event.tick <= traced.last_tick and event not in in_lineage:
+                facts.append(CopiesChanged(event.tick, (event.peer,), key, None, is_dropped=True))
         yield from map(new_step, merged(facts)[-_MAX_COPIES:])
         stops = [
-            one
-            for one in traced.incidents.until(traced.last_tick)
-            if one.kind in ABSENCES and one not in self._faults
-            if any(copy.peer == one.peer and copy.tick <= one.began for copy in stored)
+            incident
+            for incident in traced.incidents.until(traced.last_tick)
+            if incident.kind in ABSENCES and incident not in self._faults
+            if any(copy.peer == incident.peer and copy.tick <= incident.began for copy in stored)
         ]
         yield from incident_steps(stops, "cause")
 
@@ -321,5 +338,5 @@ def _gained(call: HandlerCall) -> list[str]:
     Other values, such as numbers, are too common to be recognised when they are lost later.
     """
     changes = (*call.changes, *store_changes(call))
-    values = [repr(one.new) if one.how == "stored" else one.new for one in changes]
-    return [one for one in values if "'" in one]
+    values = [repr(change.new) if change.how == "stored" else change.new for change in changes]
+    return [value for value in values if "'" in value]

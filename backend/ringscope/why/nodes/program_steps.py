@@ -63,7 +63,9 @@ class WatchedProgram(ProgramRunner):
             name = next(kind for client, kind, _ in asked if client == number)
         packets = [*sent, *([handled] if handled else [])]
         is_routine = (
-            all(one[2].kind == BARE_ACK for one in packets) and not events and before == after
+            all(envelope[2].kind == BARE_ACK for envelope in packets)
+            and not events
+            and before == after
         )
         where = self._now, self._peer, name, self._transaction, handled
         self._report(WatchedStep(*where, events, sent, before, after, is_routine))

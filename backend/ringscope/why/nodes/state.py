@@ -37,7 +37,7 @@ class _Record:
     fields: dict[str, Any]
 
     def __repr__(self) -> str:
-        fields = ", ".join(f"{name}={describe(one)}" for name, one in self.fields.items())
+        fields = ", ".join(f"{name}={describe(value)}" for name, value in self.fields.items())
         return f"{self.name}({fields})"
 
 
@@ -57,26 +57,30 @@ def state_of(node: Node, has_members: bool, is_whole: bool) -> NodeState:
     If `is_whole` is true, containers are copied and the store is included. Otherwise only the sizes
     of containers are recorded, under names such as `len(log)`.
     """
-    values = {name: one for name, one in vars(node).items() if not callable(one)}
+    values = {name: value for name, value in vars(node).items() if not callable(value)}
     doubles = {}  # Maps a disk entry to the variable that is the same object.
-    for key, one in node.disk.items():
-        values[entry := f"disk[{describe(key)}]"] = one
-        if one is node.store:
+    for key, value in node.disk.items():
+        values[entry := f"disk[{describe(key)}]"] = value
+        if value is node.store:
             doubles[entry] = "store"
-        elif isinstance(one, _BOXES) and one is values.get(key):
+        elif isinstance(value, _BOXES) and value is values.get(key):
             doubles[entry] = key
     if has_members:
         values["members"] = node.members
     if is_whole:
         # `WatchedStore` counts a lookup as taking part in an operation. `dict.items` avoids that.
         values["store"] = dict(dict.items(node.store))
-        state = _Variables({n: copy_value(one) for n, one in values.items() if n not in doubles})
+        state = _Variables(
+            {n: copy_value(value) for n, value in values.items() if n not in doubles}
+        )
         state.update({entry: state[name] for entry, name in doubles.items()})
         state.doubles = doubles
         return state
-    boxes = {name: one for name, one in values.items() if isinstance(one, _BOXES)}
-    state = _Variables({f"len({name})": len(one) for name, one in boxes.items()})
-    state.update({name: copy_value(one, 2) for name, one in values.items() if name not in boxes})
+    boxes = {name: value for name, value in values.items() if isinstance(value, _BOXES)}
+    state = _Variables({f"len({name})": len(box) for name, box in boxes.items()})
+    state.update(
+        {name: copy_value(value, 2) for name, value in values.items() if name not in boxes}
+    )
     state.doubles = {f"len({entry})" for entry in doubles}
     return state
 
@@ -96,9 +100,9 @@ def copy_value(value: Any, depth: int = _DEPTH) -> Any:
     if not depth or isinstance(value, Node):
         return _Shown("…")
     if isinstance(value, dict):
-        return {key: copy_value(one, depth - 1) for key, one in dict.items(value)}
+        return {key: copy_value(item, depth - 1) for key, item in dict.items(value)}
     if isinstance(value, list | deque | tuple):
-        items = [one if type(one) in _SCALARS else copy_value(one, depth - 1) for one in value]
+        items = [item if type(item) in _SCALARS else copy_value(item, depth - 1) for item in value]
         return tuple(items) if isinstance(value, tuple) else items
     if isinstance(value, set | frozenset):
         return frozenset(value)
@@ -157,7 +161,7 @@ def _compare(name: str, entry: str, old: Any, new: Any) -> Iterator[StateChange]
 
 def _compare_lists(name: str, entry: str, old: list[Any], new: list[Any]) -> StateChange:
     shorter = min(len(old), len(new))
-    first = next((at for at in range(shorter) if old[at] != new[at]), shorter)
+    first = next((index for index in range(shorter) if old[index] != new[index]), shorter)
     if first == len(old):
         return StateChange("appended", name, entry, new=_elements(new[first:]))
     same = next((n for n in range(shorter - first) if old[~n] != new[~n]), shorter - first)

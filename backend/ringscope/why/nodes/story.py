@@ -88,7 +88,7 @@ class Story:
     @property
     def calls(self) -> list[HandlerCall]:
         """The calls that have been selected as steps so far."""
-        return [call for some in self._shown.values() for call in some]
+        return [call for group in self._shown.values() for call in group]
 
     def show(self, calls: Iterable[HandlerCall | None], most: int = STEPS) -> None:
         """Select the first `most` of these calls that are not selected yet, if slots are left."""
@@ -96,7 +96,7 @@ class Story:
         for call in calls:
             if len(self._shown) >= end:
                 break
-            if call and not any(call in some for some in self._shown.values()):
+            if call and not any(call in group for group in self._shown.values()):
                 self._shown[call] = self._alike(call)
                 self._ranking.count_as_told(call)
 
@@ -110,30 +110,36 @@ class Story:
         These are up to two calls that a root cause triggered or delayed, and one call whose message
         a root cause blocked, unless such a call is already selected.
         """
-        calls = [call for some in self._by_tick.values() for call in some]
+        calls = [call for group in self._by_tick.values() for call in group]
         self.show_best(_hit_by(calls, roots, causes), 2)
         self._missed = _missed_by(calls, roots, causes, until)
         if not self.missed:
-            self.show_best((one.sender for one in self._missed), 1)
+            self.show_best((message.sender for message in self._missed), 1)
 
     @property
     def missed(self) -> list[TracedMessage]:
         """The messages that selected calls sent and that a root cause blocked."""
         shown = {*self.calls}
-        return [one.traced for one in self._missed if one.sender in shown]
+        return [message.traced for message in self._missed if message.sender in shown]
 
     def steps(self) -> list[ExplanationStep]:
         """Fill the remaining slots with the highest-ranked calls, and return all steps in order."""
-        suspects = [one for one in self._ranking.first(SUSPECTS) if one.is_handler]
-        room = STEPS - len(self._shown)
+        suspects = [
+            candidate for candidate in self._ranking.first(SUSPECTS) if candidate.is_handler
+        ]
+        slots_left = STEPS - len(self._shown)
         self.show(suspects)
-        self.show(map(self._ranking.writer_of_loss, suspects), min(1, room - SUSPECTS))
-        self.show(one for one in self._ranking.untold() if one.is_handler or one.changes)
+        self.show(map(self._ranking.writer_of_loss, suspects), min(1, slots_left - SUSPECTS))
+        self.show(
+            candidate
+            for candidate in self._ranking.untold()
+            if candidate.is_handler or candidate.changes
+        )
         steps = []
-        for call, alike in sorted(self._shown.items(), key=lambda one: one[0].number):
-            suspect = next((one for one in suspects if one in alike), None)
+        for call, alike in sorted(self._shown.items(), key=lambda item: item[0].number):
+            suspect = next((candidate for candidate in suspects if candidate in alike), None)
             fact, kept = self._fact(suspect or call), _kept(suspect or call)
-            if (suspect or call.handled) and all(_kept(one) == kept for one in alike):
+            if (suspect or call.handled) and all(_kept(other) == kept for other in alike):
                 fact = replace(fact, kept=kept)
             if suspect:
                 fact = replace(_with_timers(fact, suspect), unusual=unusual(suspect))
@@ -152,8 +158,8 @@ class Story:
         first = [*lost, *compaction(call)]
         changes = (
             # Omit the long value of a routine deletion. It was shown when it was set.
-            replace(one, old="") if one not in lost and _deletes_much(one) else one
-            for one in sorted(fact.changes, key=lambda one: one not in first)
+            replace(change, old="") if change not in lost and _deletes_much(change) else change
+            for change in sorted(fact.changes, key=lambda change: change not in first)
         )
         return replace(fact, changes=tuple(changes))
 
@@ -161,10 +167,11 @@ class Story:
         """Return `call` and the calls of other peers that did the same in the same tick."""
         fact = replace(call_fact(call), peers=())
         same = {
-            one.peer: one
-            for one in self._by_tick[call.tick]
-            if (one.name, one.timers, one.cancelled) == (call.name, call.timers, call.cancelled)
-            if replace(call_fact(one), peers=()) == fact
+            other.peer: other
+            for other in self._by_tick[call.tick]
+            if (other.name, other.timers, other.cancelled)
+            == (call.name, call.timers, call.cancelled)
+            if replace(call_fact(other), peers=()) == fact
         }
         return [*(same | {call.peer: call}).values()]
 
@@ -197,9 +204,9 @@ def _hit_by(
     peer sent just as it crashed. If any root cause is a lasting fault, every call that handles a
     duplicate counts too.
     """
-    last_words = {(one.peer, one.began, one.within.kind) for one in roots if one.within}
-    restarts = {(one.peer, one.began) for one in roots if one.kind == "returned"}
-    has_faults = any(one.fault for one in roots)
+    last_words = {(root.peer, root.began, root.within.kind) for root in roots if root.within}
+    restarts = {(root.peer, root.began) for root in roots if root.kind == "returned"}
+    has_faults = any(root.fault for root in roots)
     for call in calls:
         if (call.is_restart and (call.peer, call.tick) in restarts) or (
             (sent := call.cause)
@@ -208,7 +215,7 @@ def _hit_by(
             yield call
         elif call.cause and has_faults:
             faults = causes.faults_blocking([call.cause.traced], call.tick)
-            if call.is_repeated or any(one in roots for one in faults):
+            if call.is_repeated or any(fault in roots for fault in faults):
                 yield call
 
 
@@ -216,12 +223,14 @@ def _missed_by(
     calls: Iterable[HandlerCall], roots: Collection[Incident], causes: CauseTracker, until: int
 ) -> list[SentMessage]:
     """Return the messages of these calls that a root cause kept from being handled by `until`."""
-    sent = [one for call in calls for one in call.sent] if roots else []
+    sent = [message for call in calls for message in call.sent] if roots else []
     return [
-        one
-        for one in sent
-        if one.receiver is None or one.receiver.tick > until
-        if any(cause in roots for cause in MissingMessages([one.traced], causes, until).incidents)
+        message
+        for message in sent
+        if message.receiver is None or message.receiver.tick > until
+        if any(
+            cause in roots for cause in MissingMessages([message.traced], causes, until).incidents
+        )
     ]
 
 
@@ -230,20 +239,22 @@ def _deletes_much(change: StateChange) -> bool:
 
 
 def _with_timers(fact: HandlerRan, call: HandlerCall) -> HandlerRan:
-    timers, cancelled = (tuple(dict.fromkeys(one)) for one in (call.timers, call.cancelled))
+    timers, cancelled = (tuple(dict.fromkeys(names)) for names in (call.timers, call.cancelled))
     return replace(fact, timers=timers, cancelled=cancelled)
 
 
 def _deciding_line(call: HandlerCall, name: str) -> CodeLine | None:
-    changed = [name] if name else [stem(one.name) for one in (*losses(call), *call.changes)]
+    changed = [name] if name else [stem(change.name) for change in (*losses(call), *call.changes)]
     for word in changed:
-        writing = [one for one in call.lines if one.mentions.writes and word in one.mentions.words]
+        writing = [
+            line for line in call.lines if line.mentions.writes and word in line.mentions.words
+        ]
         if writing:
             # Prefer the line that assigns to a property over the line inside its setter.
-            return next((one for one in writing if one.code.co_name != word), writing[0])
-    doing = {"reply", "refuse", *(one.traced.kind for one in call.sent), *changed}
-    acting = (one for one in call.lines if one.mentions.words & doing)
-    testing = (one for one in reversed(call.lines) if one.mentions.tests)
+            return next((line for line in writing if line.code.co_name != word), writing[0])
+    doing = {"reply", "refuse", *(message.traced.kind for message in call.sent), *changed}
+    acting = (line for line in call.lines if line.mentions.words & doing)
+    testing = (line for line in reversed(call.lines) if line.mentions.tests)
     return next(acting, None) or next(testing, None) or next(iter(call.lines), None)
 
 
@@ -257,9 +268,11 @@ def _kept(call: HandlerCall) -> tuple[tuple[str, str], ...]:
     if call.is_restart:
         return ()
     fields = call.handled[2].fields() if call.handled and call.lines else {}
-    tests = {one.mentions for one in call.lines if one.mentions.tests}
-    changed = {one.name for one in call.changes}
-    replaced = {one.name for one in call.changes if one.how == "changed" and not one.entry}
+    tests = {line.mentions for line in call.lines if line.mentions.tests}
+    changed = {change.name for change in call.changes}
+    replaced = {
+        change.name for change in call.changes if change.how == "changed" and not change.entry
+    }
     # Keyed by (base name, value), so that a variable and its copy on the disk count once.
     ranked: dict[tuple[str, str], tuple[int, str]] = {}
     for name, value in call.before.items():
@@ -268,7 +281,7 @@ def _kept(call: HandlerCall) -> tuple[tuple[str, str], ...]:
             continue
         if word in fields and show(fields[word]) != shown:
             ranked.setdefault((word, shown), (0, name))
-        elif any(word in (one.names if word == name else one.words) for one in tests):
+        elif any(word in (test.names if word == name else test.words) for test in tests):
             ranked.setdefault((word, shown), (2 if name in changed or word in fields else 1, name))
-    best = sorted(ranked.items(), key=lambda one: one[1][0])[:_KEPT]
+    best = sorted(ranked.items(), key=lambda item: item[1][0])[:_KEPT]
     return tuple((name, shown) for (_, shown), (_, name) in best)

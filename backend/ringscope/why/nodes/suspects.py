@@ -53,16 +53,16 @@ def losses(call: HandlerCall) -> list[StateChange]:
 
     Log compaction does not count. Nor does deleting an entry whose key the handler received.
     """
-    given = [f"[{one!r}]" for one in _given(call).values() if isinstance(one, int | str)]
+    given = [f"[{value!r}]" for value in _given(call).values() if isinstance(value, int | str)]
     compacted, lowered = compaction(call), {*_lowered(call)}
     return [
-        one
-        for one in (*call.changes, *store_changes(call))
-        if one not in compacted
+        change
+        for change in (*call.changes, *store_changes(call))
+        if change not in compacted
         # If the handler received the entry's key, it has probably finished with that entry.
-        if (one.how == "deleted" and not one.entry.endswith(tuple(given)))
-        or one.how in ("cut", "replaced", "removed", "dropped")
-        or (one.how == "changed" and one.name + one.entry in lowered)
+        if (change.how == "deleted" and not change.entry.endswith(tuple(given)))
+        or change.how in ("cut", "replaced", "removed", "dropped")
+        or (change.how == "changed" and change.name + change.entry in lowered)
     ]
 
 
@@ -76,9 +76,9 @@ def compaction(call: HandlerCall) -> list[StateChange]:
         if cut.how == "cut" and not (cut.entry or call.is_restart):
             old, new = call.before[cut.name], call.after[cut.name]
             count = len(old) - len(new)
-            for one in call.changes if count > 1 and old[count:] == new else ():
-                if one.old.isdecimal() and one.new == str(int(one.old) + count):
-                    return [cut, one]
+            for change in call.changes if count > 1 and old[count:] == new else ():
+                if change.old.isdecimal() and change.new == str(int(change.old) + count):
+                    return [cut, change]
     return []
 
 
@@ -87,11 +87,13 @@ def _lowered(call: HandlerCall) -> Iterator[str]:
 
     In a dict only tuples count, such as versions, because numbers there are often counters.
     """
-    for name in {one.name for one in call.changes if one.how == "changed"}:
+    for name in {change.name for change in call.changes if change.how == "changed"}:
         old, new = call.before[name], call.after[name]
         if isinstance(old, dict) and isinstance(new, dict):
             keys = (
-                k for k, one in old.items() if type(one) is tuple and _is_lower(one, new.get(k))
+                k
+                for k, value in old.items()
+                if type(value) is tuple and _is_lower(value, new.get(k))
             )
             yield from (f"{name}[{show(key)}]" for key in keys)
         elif _is_lower(old, new):
@@ -123,15 +125,15 @@ def unusual(call: HandlerCall) -> Unusual | None:
     acts = _acts(call)
     field = _stale_field(call) if acts else ""
     # Only a version in a dict counts. A plain number that decreases is usually a peer's id.
-    lowered = (one for one in losses(call) if one.how == "changed" and one.entry)
-    place = "" if call.is_restart else next((one.name + one.entry for one in lowered), "")
+    lowered = (change for change in losses(call) if change.how == "changed" and change.entry)
+    place = "" if call.is_restart else next((change.name + change.entry for change in lowered), "")
     found: dict[Oddity, object] = {
         "forgets" if losses(call) else "restart": call.is_restart,
         "copy": acts and call.is_repeated,
         "stale": field,
         "lowers": place,
     }
-    reasons = tuple(one for one, applies in found.items() if applies)
+    reasons = tuple(reason for reason, applies in found.items() if applies)
     return Unusual(reasons, field, place) if reasons else None
 
 
@@ -150,7 +152,7 @@ class Ranking:
         aside: Container[HandlerCall],
     ) -> None:
         self._written, self._is_stuck = written, is_stuck
-        self._paths = {one: (one.name, frozenset(one.lines)) for one in calls}
+        self._paths = {call: (call.name, frozenset(call.lines)) for call in calls}
         self._counts = Counter(self._paths.values())
         self._writers: dict[HandlerCall, dict[str, HandlerCall]] = {}
         self._distances = self._slice(calls, symptoms)
@@ -178,7 +180,7 @@ class Ranking:
 
         The scores are updated before each item, so calls like those already shown move down.
         """
-        rest = {one: None for one in calls if one in self._scores}
+        rest = {call: None for call in calls if call in self._scores}
         while best := self._best(rest, self._told):
             del rest[best]
             yield best
@@ -190,30 +192,34 @@ class Ranking:
         as a call that is already shown.
         """
         for call in self.best_of(self._scores):
-            told = (self._paths.get(one) for one in self._told)
-            if not (call.handled or _acts(call)) and self._paths[call] in told:
+            shown_paths = (self._paths.get(shown_call) for shown_call in self._told)
+            if not (call.handled or _acts(call)) and self._paths[call] in shown_paths:
                 return
             yield call
 
     def writer_of_loss(self, call: HandlerCall) -> HandlerCall | None:
         """Return the last earlier call that changed a variable in which `call` lost data."""
         writers = self._writers.get(call, {})
-        return next((writers[one.name] for one in losses(call) if one.name in writers), None)
+        return next(
+            (writers[change.name] for change in losses(call) if change.name in writers), None
+        )
 
     def _best(
-        self, calls: Iterable[HandlerCall], told: Sequence[HandlerCall]
+        self, calls: Iterable[HandlerCall], shown: Sequence[HandlerCall]
     ) -> HandlerCall | None:
-        paths = Counter(self._paths[one] for one in told if one in self._paths)
-        names = Counter(one.name for one in told)
-        lines = {line for one in told for line in one.lines}
+        paths = Counter(self._paths[call] for call in shown if call in self._paths)
+        names = Counter(call.name for call in shown)
+        lines = {line for call in shown for line in call.lines}
         bonus = {
             path: WEIGHTS["same-path"] * paths[path]
             + WEIGHTS["same-handler"] * names[path[0]]
             + WEIGHTS["new-lines"] * log(1 + len(path[1] - lines))
             for path in self._counts
         }
-        rest = (one for one in calls if one not in told)
-        return max(rest, key=lambda one: self._scores[one] + bonus[self._paths[one]], default=None)
+        rest = (call for call in calls if call not in shown)
+        return max(
+            rest, key=lambda call: self._scores[call] + bonus[self._paths[call]], default=None
+        )
 
     def _slice(
         self, calls: Sequence[HandlerCall], symptoms: Sequence[HandlerCall]
@@ -226,22 +232,22 @@ class Ranking:
         writers: dict[int, dict[str, HandlerCall]] = defaultdict(dict)
         for call in calls:
             self._writers[call] = writers[call.peer]
-            if changed := [one.name for one in (*call.changes, *store_changes(call))]:
+            if changed := [change.name for change in (*call.changes, *store_changes(call))]:
                 writers[call.peer] = writers[call.peer] | dict.fromkeys(changed, call)
         distances, queue = dict.fromkeys(symptoms, 0), [*symptoms]
         for call in queue:
             words = {word for line in call.lines for word in line.mentions.words}
             needed = [
-                one
-                for name, one in self._writers.get(call, {}).items()
+                writer
+                for name, writer in self._writers.get(call, {}).items()
                 if call.is_restart
                 or stem(name) in words
                 or (name.startswith("disk") and "disk" in words)
             ]
-            for one in (*needed, call.cause.sender if call.cause else call.setter):
-                if one and one not in distances:
-                    distances[one] = distances[call] + 1
-                    queue.append(one)
+            for earlier in (*needed, call.cause.sender if call.cause else call.setter):
+                if earlier and earlier not in distances:
+                    distances[earlier] = distances[call] + 1
+                    queue.append(earlier)
         return distances
 
     def _traits(self, call: HandlerCall) -> dict[str, float]:
@@ -254,11 +260,11 @@ class Ranking:
             "recent": exp((call.tick - self._end) / 30),
             "rare": self._counts[self._paths[call]] ** -0.5,
             "loses": bool(lost) * min(1, _ROUTINE / self._counts[self._paths[call]]),
-            "loses-write": any(text in one.old for one in lost for text in self._written),
+            "loses-write": any(text in change.old for change in lost for text in self._written),
             "odd": is_odd and acts,
             "stale": acts and bool(_stale_field(call)),
             "restart": call.is_restart,
-            "role": any(is_word(call.before.get(one.name)) for one in call.changes),
+            "role": any(is_word(call.before.get(change.name)) for change in call.changes),
             "idle": not acts and not self._is_stuck,
             "idle-stuck": not call.sent and self._is_stuck,
             "timer-ends": self._is_stuck and call.setter is not None and not call.timers,
@@ -270,11 +276,11 @@ def _stale_field(call: HandlerCall) -> str:
 
     Returns an empty string if there is none.
     """
-    own = {stem(name): value for name, value in call.before.items()}
+    variables = {stem(name): value for name, value in call.before.items()}
     for name, value in _given(call).items() if call.handled else ():
-        if type(value) in (int, tuple) and type(own.get(name)) is type(value):
+        if type(value) in (int, tuple) and type(variables.get(name)) is type(value):
             try:
-                if value < own[name]:
+                if value < variables[name]:
                     return name
             except TypeError:
                 continue

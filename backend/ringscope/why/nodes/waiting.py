@@ -17,14 +17,20 @@ def waiting_step(
     """
     if (timers := handlers.timers.get((last, peer))) is None:
         return  # The peer is down.
-    own = [one for one in handlers.calls(since, last) if one.peer == peer]
+    calls = [call for call in handlers.calls(since, last) if call.peer == peer]
     # A reply takes two ticks, so none can be missing for the newest messages.
-    asking = next((one for one in reversed(own) if one.sent and one.tick < last - 1), None)
+    asking = next((call for call in reversed(calls) if call.sent and call.tick < last - 1), None)
     if asking is not None:
-        heard = {one.handled[0] for one in own if one.handled and one.number > asking.number}
-        sent = [one.traced for one in asking.sent if one.traced.kind == asking.sent[-1].traced.kind]
-        if awaited := sorted({one.target for one in sent} - heard):
+        heard = {call.handled[0] for call in calls if call.handled and call.number > asking.number}
+        sent = [
+            message.traced
+            for message in asking.sent
+            if message.traced.kind == asking.sent[-1].traced.kind
+        ]
+        if awaited := sorted({message.target for message in sent} - heard):
             fact = PeerWaits(last, (peer,), timers, awaited, sent[0].kind, asking.tick)
-            yield new_step(fact, "missing", (one for one in sent if one.target in awaited))
+            yield new_step(
+                fact, "missing", (message for message in sent if message.target in awaited)
+            )
             return
     yield new_step(PeerWaits(last, (peer,), timers), "missing")

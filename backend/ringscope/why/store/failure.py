@@ -59,8 +59,10 @@ def _written_before(traced: TracedOperation, copy: Copy) -> FailureReason:
     if value is not None and not OPERATIONS[started.kind].compares:
         state = "exists"
         created = traced.by_its_end(traced.run.created[started.key])
-        creates = (Copy(one.version, one.value) for one in created if one.version <= copy.version)
-        copy = max(creates, key=lambda one: one.version, default=copy)
+        creates = (
+            Copy(event.version, event.value) for event in created if event.version <= copy.version
+        )
+        copy = max(creates, key=lambda create: create.version, default=copy)
     transaction, kind, tick = traced.writer(copy) or (0, "", started.tick)
     return FailureReason(KeyInTheWay(tick, (), started.key, state, value, transaction, kind))
 

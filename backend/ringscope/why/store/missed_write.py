@@ -57,8 +57,10 @@ def find_missed_write(traced: TracedOperation, wrong: WrongAnswer) -> "MissedWri
     This is a write that one of the contradicted operations made or observed.
     """
     for other in reversed(wrong.others):
-        if writes := [one for one in traced.stored if one.cause == "write" and _shows(other, one)]:
-            return MissedWrite(traced, max(writes, key=lambda one: one.version))
+        if writes := [
+            event for event in traced.stored if event.cause == "write" and _shows(other, event)
+        ]:
+            return MissedWrite(traced, max(writes, key=lambda event: event.version))
     return None
 
 
@@ -91,8 +93,8 @@ class MissedWrite:
 
     def steps(self) -> Iterator[ExplanationStep]:
         """Yield a step for the write, then steps on how peers missed or lost it, in time order."""
-        stored = [one for one in self._traced.stored if self._is_write(one)]
-        peers = sorted({one.peer for one in stored if one.cause == "write"})
+        stored = [event for event in self._traced.stored if self._is_write(event)]
+        peers = sorted({event.peer for event in stored if event.cause == "write"})
         writer, copy = self._writer, self._copy
         quorums = writer.quorum, self._traced.started.quorum
         small = quorums if sum(quorums) <= len(writer.replicas) else ()
@@ -102,8 +104,8 @@ class MissedWrite:
         # Several replies can lead back to the same fact, which should appear only once.
         links = [*{link.fact.text: link for link in links}.values()]
         for fact in merged(link.fact for link in links):
-            alike = (one for one in links if replace(one.fact, peers=fact.peers) == fact)
-            messages = {one.id: one for link in alike for one in link.messages}
+            alike = (link for link in links if replace(link.fact, peers=fact.peers) == fact)
+            messages = {message.id: message for link in alike for message in link.messages}
             part: Part = "cause" if isinstance(fact, CopyObtained | CopyRepaired) else "missing"
             yield new_step(fact, part, messages.values())
 
@@ -120,7 +122,7 @@ class MissedWrite:
     def _chain(self) -> Iterator[_Link]:
         """Yield why the replying replicas lacked the write, and how its other holders lost it."""
         traced, started = self._traced, self._traced.started
-        query = next((one for one in reversed(traced.rounds) if one.is_query), None)
+        query = next((round_ for round_ in reversed(traced.rounds) if round_.is_query), None)
         replies = query.counted_replies() if query else {}
         tick = query.until if query else started.tick
         if len(replies) < started.quorum:  # Only a buggy store decides without a quorum.
@@ -128,10 +130,10 @@ class MissedWrite:
             yield _Link(DecidedEarly(tick, (started.coordinator,), *about))
         for replica, (message, reply) in replies.items():
             yield from self._follow(replica, reply.copy, message.tick)
-        for one in traced.stored:
-            is_holder = self._is_write(one) and one.cause == "write" and one.tick <= tick
-            if is_holder and one.peer not in replies:
-                yield from self._follow(one.peer, None, tick)
+        for event in traced.stored:
+            is_holder = self._is_write(event) and event.cause == "write" and event.tick <= tick
+            if is_holder and event.peer not in replies:
+                yield from self._follow(event.peer, None, tick)
 
     def _messages_about_key(self) -> Iterator[tuple[TracedMessage, StoreMessage]]:
         """Rerun from the write's start, and yield each message about the key with its content."""
@@ -157,38 +159,42 @@ class MissedWrite:
         """
         if copy is not None and copy.value == self._copy.value:
             return
-        stored = [one for one in self._traced.stored if one.peer == peer and one.tick <= tick]
-        if had := [one for one in stored if self._is_write(one)]:
+        stored = [
+            event for event in self._traced.stored if event.peer == peer and event.tick <= tick
+        ]
+        if had := [event for event in stored if self._is_write(event)]:
             yield from self._lost(had[-1], stored, tick)
         else:
             yield from self._missed(peer, tick)
         for kinds in (("crashed", "leaving"), STARTS):
             self.incidents += filter(None, [self._causes.last(peer, tick, *kinds)])
-        if copy and (got := [one for one in stored if one.version == copy.version]):
+        if copy and (got := [event for event in stored if event.version == copy.version]):
             yield from self._copied(got[-1], copy)
 
     def _lost(self, had: CopyStored, stored: list[CopyStored], until: int) -> Iterator[_Link]:
         """Yield the first crash, leave, drop or overwrite that took the write from a peer."""
         peers, copy = (had.peer,), (had.key, had.value)
         ends = [
-            WriteLost(one.began, peers, *copy, "crashed" if one.kind == "crashed" else "left")
-            for one in self._causes.all
-            if one.peer == had.peer and one.kind in ABSENCES and one.began > had.tick
+            WriteLost(
+                incident.began, peers, *copy, "crashed" if incident.kind == "crashed" else "left"
+            )
+            for incident in self._causes.all
+            if incident.peer == had.peer and incident.kind in ABSENCES and incident.began > had.tick
         ]
         ends += [
-            WriteLost(one.tick, peers, *copy, "dropped")
-            for one in self._traced.run.dropped[had.key]
-            if one.peer == had.peer and one.tick >= had.tick
+            WriteLost(event.tick, peers, *copy, "dropped")
+            for event in self._traced.run.dropped[had.key]
+            if event.peer == had.peer and event.tick >= had.tick
         ]
         ends += [
             WriteLost(
-                one.tick,
+                event.tick,
                 peers,
                 *copy,
-                "higher" if one.version > had.version else "lower",
-                one.value,
+                "higher" if event.version > had.version else "lower",
+                event.value,
             )
-            for one in stored[stored.index(had) + 1 :]
+            for event in stored[stored.index(had) + 1 :]
         ]
         first = min(ends, key=lambda end: end.tick, default=None)
         if first and first.tick <= until:
@@ -207,21 +213,29 @@ class MissedWrite:
         missed = partial(
             WriteMissed, first, (peer,), writer.transaction, writer.key, self._copy.value
         )
-        own = tuple(one for one in sent if one.target == peer and one.tick <= max(first, until))
-        arrivals = [one.arrival for one in own if one.arrival is not None and one.arrival <= until]
-        if not own:
-            replicas = tuple(sorted({one.target for one in sent}))
+        to_peer = tuple(
+            message
+            for message in sent
+            if message.target == peer and message.tick <= max(first, until)
+        )
+        arrivals = [
+            message.arrival
+            for message in to_peer
+            if message.arrival is not None and message.arrival <= until
+        ]
+        if not to_peer:
+            replicas = tuple(sorted({message.target for message in sent}))
             fact = missed(first, "not-sent", writer.coordinator, replicas)
-        elif until <= first and not own[0].is_lost:
+        elif until <= first and not to_peer[0].is_lost:
             fact = missed(until, "not-yet")
         elif not arrivals:
-            self.incidents += self._causes.faults_blocking(own, until)
-            fact = missed(until, "network", fates=self._causes.fates(own, until))
+            self.incidents += self._causes.faults_blocking(to_peer, until)
+            fact = missed(until, "network", fates=self._causes.fates(to_peer, until))
         elif all(self._causes.absence(peer, tick) for tick in arrivals):
             fact = missed(until, "down")
         else:
             fact = missed(until, "ignored")
-        yield _Link(fact, own)
+        yield _Link(fact, to_peer)
 
     def _copied(self, got: CopyStored, copy: Copy) -> Iterator[_Link]:
         """Yield where a peer got a competing copy from, and continue with the peer that sent it.

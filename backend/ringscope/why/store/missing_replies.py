@@ -55,14 +55,16 @@ def missing_replies(traced: TracedOperation, round_: Round) -> list[MissingReply
         first = exchange.replies[0].message.tick if exchange.replies else traced.last_tick + 1
         requests = [message for message in exchange.requests if message.tick < first]
         last = reply.message.tick if reply else traced.last_tick
-        replies = [one.message for one in exchange.replies if one.message.tick <= last]
+        replies = [
+            delivered.message for delivered in exchange.replies if delivered.message.tick <= last
+        ]
         found.append(
             MissingReply(
                 exchange,
                 reply is not None,
                 None if exchange.replies else _absence(traced, requests),
-                [one for one in requests if not round_.was_immediate(one)],
-                [one for one in replies if not round_.was_immediate(one)],
+                [message for message in requests if not round_.was_immediate(message)],
+                [message for message in replies if not round_.was_immediate(message)],
             )
         )
     return found
@@ -80,12 +82,12 @@ def possible_causes(traced: TracedOperation, missing: Iterable[MissingReply]) ->
     """Return the incidents that may have caused these replies to be late or missing."""
     found: list[Incident] = []
     incidents, last = traced.incidents, traced.last_tick
-    for one in missing:
-        exchange = one.exchange
+    for entry in missing:
+        exchange = entry.exchange
         peers = {peer for why in exchange.no_replies for peer in _involved(exchange.replica, why)}
         changes = [last_memory_loss(incidents, peer, last) for peer in sorted(peers)]
-        found += filter(None, [one.absence, *changes])
-        found += incidents.faults_blocking([*one.requests, *one.replies], last)
+        found += filter(None, [entry.absence, *changes])
+        found += incidents.faults_blocking([*entry.requests, *entry.replies], last)
     return list(dict.fromkeys(found))
 
 
@@ -103,31 +105,33 @@ def network_steps(traced: TracedOperation, round_: Round) -> Iterator[Explanatio
     """Yield steps for replicas that were down, and for late or lost requests and replies."""
     started, missing = traced.started, missing_replies(traced, round_)
     about = (started.coordinator,), started.transaction
-    if down := [one for one in missing if one.absence]:
-        requests = [message for one in down for message in one.exchange.requests]
-        went_later = any(one.absence and one.absence.began > started.tick for one in down)
+    if down := [entry for entry in missing if entry.absence]:
+        requests = [message for entry in down for message in entry.exchange.requests]
+        went_later = any(entry.absence and entry.absence.began > started.tick for entry in down)
         fact = ReplicasDown(round_.since, *about, _replicas(down), went_later, traced.run.t_cleanup)
         yield new_step(fact, "missing", requests)
-    up = [one for one in missing if not one.absence]
+    up = [entry for entry in missing if not entry.absence]
     request: Literal["query", "copy"] = "query" if round_.is_query else "copy"
     for is_reply, is_late in ((False, False), (False, True), (True, True), (True, False)):
         hindered = {
-            one.exchange.replica: messages
-            for one in up
-            if (one.in_time if is_reply else bool(one.exchange.received)) == is_late
-            if (messages := one.replies if is_reply else one.requests)
+            entry.exchange.replica: messages
+            for entry in up
+            if (entry.in_time if is_reply else bool(entry.exchange.received)) == is_late
+            if (messages := entry.replies if is_reply else entry.requests)
         }
-        if sent := [message for some in hindered.values() for message in some]:
+        if sent := [message for group in hindered.values() for message in group]:
             fates = traced.incidents.fates(sent, traced.last_tick)
-            what: Literal["query", "copy", "reply"] = "reply" if is_reply else request
+            message_kind: Literal["query", "copy", "reply"] = "reply" if is_reply else request
             first = min(message.tick for message in sent)
             yield new_step(
-                RoundHindered(first, *about, tuple(hindered), what, is_late, fates), "missing", sent
+                RoundHindered(first, *about, tuple(hindered), message_kind, is_late, fates),
+                "missing",
+                sent,
             )
 
 
 def _replicas(missing: Iterable[MissingReply]) -> tuple[int, ...]:
-    return tuple(one.exchange.replica for one in missing)
+    return tuple(entry.exchange.replica for entry in missing)
 
 
 def replica_steps(traced: TracedOperation) -> Iterator[ExplanationStep]:
@@ -141,7 +145,7 @@ def replica_steps(traced: TracedOperation) -> Iterator[ExplanationStep]:
         facts.setdefault(fact.text, fact)
         alike[fact.text].append(exchange)
 
-    for round_ in filter(lambda one: one.is_long, traced.rounds):
+    for round_ in filter(lambda round_: round_.is_long, traced.rounds):
         for exchange, in_time, *_ in missing_replies(traced, round_):
             if exchange.no_replies:
                 reasons = tuple(dict.fromkeys(reversed(exchange.no_replies)))[::-1]
@@ -149,7 +153,11 @@ def replica_steps(traced: TracedOperation) -> Iterator[ExplanationStep]:
             if round_.was_discarded(exchange.replica):
                 add(RepliesUseless(0, (), number, "disagreement"), exchange)
             elif not in_time and isinstance(round_.message, WriteRequest):
-                rejecting = (one.reply for one in exchange.replies if not round_.accepts(one.reply))
+                rejecting = (
+                    delivered.reply
+                    for delivered in exchange.replies
+                    if not round_.accepts(delivered.reply)
+                )
                 if reply := next(rejecting, None):
                     add(_rejected(traced, round_.message, reply), exchange)
     for reason, exchanges in alike.items():

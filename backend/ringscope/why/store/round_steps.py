@@ -21,10 +21,11 @@ def round_steps(traced: TracedOperation, part: Part) -> list[ExplanationStep]:
 
     `part` is the role of the first step, which is the client's request.
     """
-    rounds, one = traced.rounds, traced.started
-    peers, number = (one.coordinator,), one.transaction
+    rounds, started = traced.rounds, traced.started
+    peers, number = (started.coordinator,), started.transaction
     asked = ClientAsked(
-        one.tick, peers, number, one.kind, one.key, replicas=one.replicas, quorum=one.quorum,
+        started.tick, peers, number, started.kind, started.key,
+        replicas=started.replicas, quorum=started.quorum,
         round="query" if rounds[0].is_query else "write",  # Only a buggy store writes first.
     )  # fmt: skip
     steps = [new_step(asked, part, _received(rounds[0]))]
@@ -92,4 +93,6 @@ def _reply_steps(traced: TracedOperation, round_: Round) -> Iterator[Explanation
         if message.tick >= round_.since:
             alike[ReplicasReplied(message.tick, (), number, key, *about)].append(message)
     for fact, replies in alike.items():
-        yield new_step(replace(fact, peers=tuple(one.source for one in replies)), "cause", replies)
+        yield new_step(
+            replace(fact, peers=tuple(message.source for message in replies)), "cause", replies
+        )

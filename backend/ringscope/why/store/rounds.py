@@ -107,20 +107,24 @@ class Round:
         return {replica: reply for replica, reply in first.items() if reply}
 
     def _counted(self, replica: int) -> Iterator[DeliveredReply]:
-        for one in self._all_replies[replica]:
-            is_there = self.has_received(one.message) and one.message.position not in self.discarded
-            if is_there and self.accepts(one.reply):
-                yield one
+        for delivered in self._all_replies[replica]:
+            is_there = (
+                self.has_received(delivered.message)
+                and delivered.message.position not in self.discarded
+            )
+            if is_there and self.accepts(delivered.reply):
+                yield delivered
 
     def count_only(self, replicas: Container[int]) -> None:
         """Mark the replies received so far as discarded, except for those from `replicas`."""
         for other in (replica for replica in self.exchanges if replica not in replicas):
-            self.discarded |= {one.message.position for one in self._counted(other)}
+            self.discarded |= {delivered.message.position for delivered in self._counted(other)}
 
     def was_discarded(self, replica: int) -> bool:
         """Return whether a replica replied in this round, and its reply was discarded."""
         return any(
-            one.message.position in self.discarded for one in self.exchanges[replica].replies
+            delivered.message.position in self.discarded
+            for delivered in self.exchanges[replica].replies
         )
 
     def accepts(self, reply: Reply) -> bool:
@@ -158,7 +162,7 @@ class RoundTracker:
         running = coordinator.pending.get(self._started.transaction)
         self._pending = running or self._pending
         messages = self._messages.on_tick(tick)
-        received = [one for one in messages.received if one.position in self._round_of]
+        received = [message for message in messages.received if message.position in self._round_of]
         for message in received:
             round_ = self._last_received[message.target] = self._round_of[message.position]
             round_.exchanges[message.target].received.append(message)

@@ -71,13 +71,13 @@ class StoreOutcome(ExplainedOutcome):
         if ended.outcome == "lost":
             return self._coordinator_stop()
         long = (round_ for round_ in traced.rounds if round_.is_long)
-        missing = [one for round_ in long for one in missing_replies(traced, round_)]
-        emptied = [one.incident for one in self._reasons if one.incident is not None]
+        missing = [entry for round_ in long for entry in missing_replies(traced, round_)]
+        emptied = [reason.incident for reason in self._reasons if reason.incident is not None]
         return emptied + possible_causes(traced, missing)
 
     def _decided(self) -> list[str]:
-        facts = [one.fact for one in self._reasons]
-        captions = [one.caption for one in facts if isinstance(one, KeyInTheWay | NeverWritten)]
+        facts = [reason.fact for reason in self._reasons]
+        captions = [fact.caption for fact in facts if isinstance(fact, KeyInTheWay | NeverWritten)]
         return [*dict.fromkeys(captions)]
 
     def summary(self) -> OutcomeFact:
@@ -124,7 +124,7 @@ class StoreOutcome(ExplainedOutcome):
         An earlier operation is a root cause only if no fault is, and this operation succeeds
         without it. A key that was never written is always a root cause.
         """
-        for fact in merged(one.fact for one in self._reasons):
+        for fact in merged(reason.fact for reason in self._reasons):
             writer = fact.writer if isinstance(fact, KeyInTheWay) and not self._faults else 0
             line = self._run.calls.actions_of(writer) if writer else None
             is_root = isinstance(fact, NeverWritten) or (line and not self._is_as_bad_without(line))
@@ -159,12 +159,19 @@ class StoreOutcome(ExplainedOutcome):
             return
         version = last.message.copy.version
         if stored := sorted({event.peer for event in traced.stored if event.version == version}):
-            exists = any(one.version == version for one in traced.copies[traced.last_tick].values())
+            exists = any(
+                copy.version == version for copy in traced.copies[traced.last_tick].values()
+            )
             yield WriteState(
                 ended.tick, stored, ended.transaction, "stored" if exists else "replaced"
             )
             return
-        same = [one for one in traced.rounds if one.message == last.message]
-        sent = [m for round_ in same for one in round_.exchanges.values() for m in one.requests]
+        same = [round_ for round_ in traced.rounds if round_.message == last.message]
+        sent = [
+            m
+            for round_ in same
+            for exchange in round_.exchanges.values()
+            for m in exchange.requests
+        ]
         is_over = all(message.is_lost or last.has_received(message) for message in sent)
         yield WriteState(ended.tick, (), ended.transaction, "unstored" if is_over else "in-flight")
