@@ -1,7 +1,7 @@
-"""Who sends a command, and what they may do on a server that has a token.
+"""Decide which commands a client may call on a server that is protected by a token.
 
-A guest has no token, but a random key, which their browser has made. What a guest creates belongs
-to that key.
+A client with the token may do everything. A *guest* has no token, and is identified by a random key
+that the browser has generated. Everything that a guest creates belongs to that key.
 """
 
 from collections.abc import Callable
@@ -10,17 +10,21 @@ from typing import Literal, NamedTuple
 from ringscope.scenario import Scenario
 from ringscope.server.problems import unauthorized
 
-#: Who may call a command without the token: `anyone`, `guests`, the guest who is the `owner` of the
-#: run or log grading that it names, or `nobody`.
+#: Who may call a command without the token. `owner` means the guest who owns the run or the log
+#: grading that the command refers to.
 OpenTo = Literal["anyone", "guests", "owner", "nobody"]
 
 
 class Caller(NamedTuple):
     """The client that sent a command.
 
-    `client`: id of its socket, empty over REST. `address`: its IP address. `trusted`: it may change
-    everything. `is_connected`: returns whether it still waits for the answer. `key`: digest of its
-    guest key, empty if it sent none. `is_guest`: it sent one, and the server admits guests.
+    Attributes:
+        client: The id of its Socket.IO connection, or an empty string for a REST request.
+        address: Its IP address.
+        trusted: Whether it may change everything, as a client with the token may.
+        is_connected: Returns whether the client is still waiting for the response.
+        key: A hash of its guest key, or an empty string if it sent no key.
+        is_guest: Whether it sent a guest key and the server admits guests.
     """
 
     client: str = ""
@@ -32,17 +36,27 @@ class Caller(NamedTuple):
 
     @property
     def owner(self) -> str:
-        """The owner of what it creates; empty: all who have the token."""
+        """The owner to store with anything this client creates.
+
+        This is the key of a guest. For a trusted client it is an empty string, which stands for
+        everyone who has the token.
+        """
         return "" if self.trusted else self.key
 
     def check(self, open_to: OpenTo) -> None:
-        """Raise `ProblemError` if it may not call such a command, whatever the arguments."""
+        """Raise `ProblemError` if this client may not call commands of the level `open_to`.
+
+        The level `owner` admits every guest here. `execute` checks the ownership afterwards.
+        """
         if not (self.trusted or open_to == "anyone" or (self.is_guest and open_to != "nobody")):
             how = "auth: {token}" if self.client else "'Authorization: Bearer <token>'"
             raise unauthorized(f"this needs the server's token, as {how}")
 
 
 def check_code(scenario: Scenario, trusted: bool) -> None:
-    """Raise `ProblemError` if a guest would play a node: its code has the rights of the server."""
+    """Raise `ProblemError` if the scenario runs user code and the client is not trusted.
+
+    User code runs with the permissions of the server, so it requires the token.
+    """
     if scenario.code and not trusted:
         raise unauthorized("a run of a node executes its code, which needs the server's token")

@@ -1,7 +1,7 @@
-"""The arguments of a function as one value, which can be parsed, checked, sent and documented.
+"""Represent a function's arguments as a struct, so that msgspec can validate and send them.
 
-For commands and tasks: functions whose first parameter is their context, and whose other arguments
-come from a client or from another process.
+This is used for commands and tasks. Their first parameter is a local context object. Their other
+arguments come from a client or from another process.
 """
 
 from collections.abc import Callable
@@ -14,10 +14,10 @@ import msgspec
 
 @cache
 def arguments_of(function: Callable[..., Any]) -> type[msgspec.Struct]:
-    """Return a struct type with a field for each parameter of `function` but the first.
+    """Return a struct type with a field for each parameter of `function` except the first.
 
-    It has the function's name in CamelCase, and its docstring. An underscore at the end of a
-    parameter, which avoids a keyword of Python, is not part of the field's name.
+    The struct has the function's name in CamelCase, and the function's docstring. Trailing
+    underscores are dropped from encoded field names, so the parameter `from_` is sent as `from`.
     """
     hints = get_type_hints(function, include_extras=True)
     fields = [
@@ -41,6 +41,9 @@ def return_type_of(function: Callable[..., Any]) -> Any:
 
 
 def call(function: Callable[..., Any], context: object, arguments: msgspec.Struct) -> Any:
-    """Call `function` with its context and `arguments`, of the type `arguments_of(function)`."""
+    """Call `function` with `context`, followed by the fields of `arguments`.
+
+    `arguments` must be an instance of `arguments_of(function)`.
+    """
     names = arguments.__struct_fields__
     return function(context, *(getattr(arguments, name) for name in names))

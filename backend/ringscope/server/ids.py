@@ -1,4 +1,4 @@
-"""Ids and dates for what the server stores."""
+"""Generate ids and timestamps for the objects that the server stores."""
 
 import secrets
 from collections.abc import Callable
@@ -14,7 +14,7 @@ def new_id(length: int = 8) -> str:
 
 
 def new_code(is_taken: Callable[[str], object]) -> str:
-    """Return a free id that is short enough to type it off a wall."""
+    """Return an unused random id that is short enough for students to copy from a slide."""
     while is_taken(code := new_id(5)):
         pass
     return code

@@ -1,7 +1,7 @@
-"""Lectures: a presenter shows questions, and the class votes on phones.
+"""Live quizzes in lectures: a presenter shows questions, and students vote on their phones.
 
-A phone asks for the next change, and its request waits until there is one (long polling). That
-passes every proxy, needs no library on the phone, and survives a locked screen.
+Phones use long polling: each request waits until the lecture changes. This works through every
+proxy, needs no library on the phone, and still works after the screen was locked.
 """
 
 from collections import defaultdict
@@ -17,14 +17,20 @@ from ringscope.server.runtime import Runtime
 from ringscope.server.storage.lecture_storage import LectureStorage, StoredLecture, StoredPoll
 from ringscope.teaching.lessons.lesson_file import QuizQuestion
 
-#: The longest wait for a change; some proxies give up after 30 seconds.
+#: How long a request waits for a change. Some proxies close a request after 30 seconds.
 _WAIT_SECONDS = 25.0
-#: A phone that has not asked for as long has left.
+#: A phone that has sent no request for this long is considered to have left.
 _ABSENT_SECONDS = _WAIT_SECONDS + 15
 
 
 class Poll(msgspec.Struct, frozen=True):
-    """A question of a lecture, counted from 0. `right`: index of a choice; null until revealed."""
+    """A multiple-choice question of a lecture.
+
+    Attributes:
+        number: The index of the question in the lecture, from 0.
+        ask: The text of the question.
+        right: The index of the correct choice, or null until the answer is revealed.
+    """
 
     number: int
     ask: str
@@ -33,7 +39,7 @@ class Poll(msgspec.Struct, frozen=True):
 
 
 class PollResult(msgspec.Struct, frozen=True):
-    """A question of `scene`, and the number of votes for each choice."""
+    """The votes for each choice of a question, and the lesson scene that asks the question."""
 
     scene: int
     poll: Poll
@@ -41,7 +47,12 @@ class PollResult(msgspec.Struct, frozen=True):
 
 
 class Lecture(msgspec.Struct, frozen=True):
-    """A lecture as its presenter sees it. `phones`: how many follow it. `shown`: their poll."""
+    """A lecture as its presenter sees it.
+
+    Attributes:
+        phones: The number of phones that follow the lecture.
+        shown: The index of the question that the phones show, or null if they show none.
+    """
 
     code: str
     title: str
@@ -53,8 +64,14 @@ class Lecture(msgspec.Struct, frozen=True):
 class Ballot(msgspec.Struct, frozen=True):
     """A lecture as one phone sees it.
 
-    `choice`: its vote in `poll`. `because`: the explanation, once revealed. `score`: its right
-    answers among the `revealed` questions. `over`: the presenter has reached the end.
+    Attributes:
+        version: A number that increases whenever the presenter changes the lecture.
+        poll: The current question, or null if none is shown.
+        choice: This phone's vote on the current question, or null if it has not voted.
+        because: The explanation of the answer. It is empty until the answer is revealed.
+        score: How many of the revealed questions this phone answered correctly.
+        revealed: The number of questions whose answers have been revealed.
+        over: Whether the presenter has reached the end of the lecture.
     """
 
     title: str
@@ -68,12 +85,16 @@ class Ballot(msgspec.Struct, frozen=True):
 
 
 class Lectures:
-    """Opens lectures and counts their votes. Methods raise `ProblemError` for an unknown code."""
+    """Opens lectures and counts their votes.
+
+    A lecture is identified by a short code. Methods raise `ProblemError` for an unknown code.
+    """
 
     def __init__(self, storage: LectureStorage, limits: ServerLimits, runtime: Runtime) -> None:
         self._storage, self._limits, self._runtime = storage, limits, runtime
-        self._changed: defaultdict[str, Condition] = defaultdict(Condition)  # by code
-        self._seen: defaultdict[str, dict[str, float]] = defaultdict(dict)  # by code and phone
+        self._changed: defaultdict[str, Condition] = defaultdict(Condition)  # by lecture code
+        # For each lecture code, the time of each phone's last request.
+        self._seen: defaultdict[str, dict[str, float]] = defaultdict(dict)
 
     def open(self, title: str) -> Lecture:
         """Open a new lecture."""
@@ -95,7 +116,14 @@ class Lectures:
         return Lecture(lecture.code, lecture.title, phones, lecture.shown, results)
 
     def show(self, code: str, poll: StoredPoll | None, over: bool, title: str) -> Lecture:
-        """Show a question on the phones, or none. A revealed one stays until the next."""
+        """Show a question on the phones, and wake up their waiting requests.
+
+        Args:
+            poll: The question. None hides the current question, unless its answer has been
+                revealed.
+            over: Whether the lecture has ended.
+            title: A new title, or an empty string to keep the current title.
+        """
         lecture = self._find(code)
         if poll is not None:
             lecture.shown = self._number(lecture, poll.scene, poll.question)
@@ -111,7 +139,10 @@ class Lectures:
         return self.read(code)
 
     def ballot(self, code: str, phone: str, known: int | None = None) -> Ballot:
-        """Return what `phone` shows; if that has the version `known`, wait a while for another."""
+        """Return the lecture as `phone` should display it.
+
+        If the lecture is still at version `known`, wait up to 25 seconds for a change first.
+        """
         code = self._find(code).code
         seen = self._seen[code]
         if phone in seen or (phone and len(seen) < self._limits.phones):
@@ -121,7 +152,11 @@ class Lectures:
         return _ballot(self._find(code), self._storage.votes_of(code, phone))
 
     def vote(self, code: str, phone: str, poll: int, choice: int) -> Ballot:
-        """Count a vote, in place of an earlier one of `phone`."""
+        """Record the vote of `phone`, replacing its earlier vote on the same question.
+
+        Raises `ProblemError` if the question is closed, the choice does not exist, or too many
+        phones have voted.
+        """
         lecture, most = self._find(code), self._limits.phones
         if poll != lecture.shown or lecture.polls[poll].revealed:
             raise conflict("this question is closed, so the answer was not counted", "ended")
@@ -134,7 +169,7 @@ class Lectures:
         return self.ballot(code, phone)
 
     def cleanup(self) -> None:
-        """Forget the phones that have left."""
+        """Stop counting the phones that have not sent a request recently."""
         since = self._runtime.now() - _ABSENT_SECONDS
         for code, seen in list(self._seen.items()):
             self._seen[code] = {phone: time for phone, time in list(seen.items()) if time > since}
@@ -146,7 +181,7 @@ class Lectures:
         return lecture
 
     def _number(self, lecture: StoredLecture, scene: int, question: QuizQuestion) -> int:
-        """Return the index of a poll, which is added if it is new."""
+        """Return the index of a question in `lecture.polls`, appending it if it is new."""
         for number, poll in enumerate(lecture.polls):
             if (poll.scene, poll.question) == (scene, question):
                 return number
@@ -159,7 +194,7 @@ class Lectures:
 
 
 def _polls(lecture: StoredLecture) -> list[Poll]:
-    """Return the questions without what would give an answer away."""
+    """Return the questions for clients, with the correct choice only where it has been revealed."""
     polls = []
     for number, stored in enumerate(lecture.polls):
         choices = stored.question.choices

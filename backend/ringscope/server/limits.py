@@ -1,4 +1,4 @@
-"""How much a server accepts. Anything beyond is refused, with the limit in the message."""
+"""The resource limits of a server, and the checks of scenarios and actions against them."""
 
 import re
 from dataclasses import dataclass
@@ -15,21 +15,21 @@ from ringscope.simulation.inputs import RunInputs
 
 #: The largest integer that JavaScript represents exactly.
 MAX_WEB_SEED = 2**53 - 1
-#: The longest step, in ticks.
+#: The maximum number of ticks in one `step` command.
 MAX_STEP = 100_000
-#: Runs of more peers are computed in a worker process: from here on, a snapshot, or a tick in which
-#: many peers join, takes longer than other requests should wait.
+#: Runs with more peers are computed in a worker process. Above this size, a snapshot or a tick in
+#: which many peers join would block other requests for too long.
 MAX_LOCAL_PEERS = 250
-#: The same for peers that run a user's node, which is not compiled.
+#: The same threshold for peers that run a user's node. It is lower, as that code is not compiled.
 MAX_LOCAL_NODES = 16
-#: Bytes in a `.conf` for the comment above the injected actions.
+#: Bytes reserved in a saved `.conf` for the comment above the injected actions.
 _COMMENT_BYTES = 20
 
-#: A range of peers on a timeline line.
+#: Matches a range of peers on a timeline line, such as `3-7`.
 _RANGE = re.compile(rf"(?<!\d)0*+(\d{{1,6}})\s*{RANGE_SIGN}\D*+0*+(\d{{1,6}})(?!\d)")
-#: A line that has a tick, in any spelling.
+#: Matches a timeline line, in any of the accepted ways to write its tick.
 _TIMED = re.compile(r"(?i)[^\w#/;]*+(at|tick\b|time\b|t ?=|\d+\W+[a-z]+\s)|[^#]*\s(at\s|@)\d")
-#: Finds the verb of such a line, and the word after it.
+#: Matches the verb of a timeline line, and the word after it.
 _VERB = re.compile(r"(?<![A-Z])(?!(?:AT|TICK|TIME|T)(?![A-Z]))([A-Z][A-Z_]*)\s*([A-Z]*)")
 
 
@@ -39,9 +39,10 @@ def timeline_of(text: str) -> list[str]:
 
 
 def _peers_named(line: str) -> int:
-    """Return about how many peers a line names, without parsing it.
+    """Estimate how many peers a timeline line refers to, without parsing it.
 
-    Only faults name several. A key or a value, such as a date, may look like a range, too.
+    Only faults can refer to several peers. Operations count as 0, because a key or a value, such as
+    a date, may look like a range.
     """
     line = normalize(line).upper()
     words = _VERB.search(line)
@@ -49,14 +50,17 @@ def _peers_named(line: str) -> int:
     if not action or any(one.name == "key" for one in action.parameters()):
         return 0
     line = re.split(r"\s#", line)[0]
-    if "FROM" in line:  # its first TO makes no range
+    if "FROM" in line:  # In "FROM a TO b", the first TO does not form a range.
         line = re.sub(r"\sTO\s", " ", line, count=1)
     spans = (abs(int(last) - int(first)) for first, last in _RANGE.findall(line))
     return line.count(",") + sum(spans)
 
 
 def is_large(inputs: RunInputs) -> bool:
-    """Return whether a run is computed in a worker process."""
+    """Return whether a run is *large*, which means that it is computed in a worker process.
+
+    A run is large if it has many peers, or if its peers are external programs, such as C++.
+    """
     if inputs.scenario.capabilities.is_remote:
         return True
     return inputs.peers > (MAX_LOCAL_NODES if inputs.scenario.code else MAX_LOCAL_PEERS)
@@ -64,30 +68,30 @@ def is_large(inputs: RunInputs) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class ServerLimits:
-    """Upper bounds; sizes in bytes, times in seconds."""
+    """Upper bounds on the resources that clients can use. Sizes are in bytes, times in seconds."""
 
     # Scenarios
     peers: int = 5000
     ticks: int = 10_000
     keys: int = 2_000
     timeline: int = 10_000  # timeline lines
-    named: int = 100_000  # peers that all these lines name together
+    named: int = 100_000  # references to peers, summed over all timeline lines
     gossip: int = 100_000_000  # member list entries that all peers together send in a tick
     # Clients
-    upload: int = 1_000_000  # body of a request, but for logs
-    rate: int = 200  # requests per second from one address; a long body counts as many
-    burst: int = 200  # requests from one address at once
-    waiting: int = 100  # commands of one client without an answer
+    upload: int = 1_000_000  # size of a request body, except for logs and programs
+    rate: int = 200  # requests per second from one address; a long body counts as several
+    burst: int = 200  # requests from one address in a burst
+    waiting: int = 100  # unanswered commands of one client
     watched: int = 8  # runs that one client watches
-    connections: int = 2000  # of all clients
+    connections: int = 2000  # open connections of all clients together
     # Runs
     running: int = 64  # runs that advance concurrently
     live: int = 100  # runs in memory
-    large: int = 3  # of these, runs with a worker process
-    idle: float = 60.0  # then unused worker processes end, and large runs leave memory
-    transcripts: int = 2  # logs of large runs that are written concurrently
-    inquiries: int = 2  # queries about messages and causes in large runs, concurrently
-    stored_runs: int = 1000  # then the client with the most loses its oldest idle one
+    large: int = 3  # runs in memory that have their own worker process
+    idle: float = 60.0  # time until idle worker processes are ended and idle large runs unloaded
+    transcripts: int = 2  # concurrent exports of logs or events of large runs
+    inquiries: int = 2  # concurrent queries about messages and causes in large runs
+    stored_runs: int = 1000  # beyond this, the client with the most runs loses its oldest idle run
     stored_scenarios: int = 200
     actions: int = 1000  # injected actions of a run
     events: int = 20_000  # events in one answer
@@ -96,49 +100,49 @@ class ServerLimits:
     grade_files: int = 32
     grade_peers: int = MAX_MEMBERSHIP_PEERS
     grade_cells: int = 7_000  # scenarios times seeds
-    at_once: int = 5  # seeds of a grading whose result the request waits for
+    at_once: int = 5  # by default, a request waits for a grading with up to this many seeds
     jobs: int = 2  # concurrent gradings
     grade_seconds: float = 1800.0
     # Searches for failures
     hunts: int = 1  # concurrent searches
     hunt_peers: int = 100
     hunt_seconds: float = 300.0
-    hunt_alone: float = 30.0  # then a search ends whose state no client has requested
+    hunt_alone: float = 30.0  # a search is cancelled if no client polls it for this long
     # Experiments
-    experiments: int = 2  # concurrent ones
+    experiments: int = 2  # concurrent experiments
     experiment_runs: int = 5_000
     experiment_seconds: float = 300.0
     # Classroom
-    lectures: int = 1_000  # stored; the oldest make room
-    phones: int = 1_000  # of a lecture
-    polls: int = 100  # questions of a lecture
-    lessons: int = 1_000  # with a short address
+    lectures: int = 1_000  # stored lectures; beyond this, the oldest are deleted
+    phones: int = 1_000  # phones per lecture
+    polls: int = 100  # questions per lecture
+    lessons: int = 1_000  # shared lessons, which have a short URL
     # Users' nodes
-    check_seconds: float = 60.0  # for playing one twice, or for a step of an exercise
+    check_seconds: float = 60.0  # time for one check of a node, such as a step of an exercise
     # Uploaded programs
-    grades_programs: bool = False  # whether they are built and run at all
-    grades_guests: bool = False  # also those of guests
-    program_isolation: bool = True  # only under bubblewrap
-    program_upload: int = 500_000_000  # body of a request
-    programs: int = 1_000  # in an upload
-    guest_programs: int = 2  # in an upload of a guest
+    grades_programs: bool = False  # whether uploaded programs are built and run at all
+    grades_guests: bool = False  # whether guests may upload programs, too
+    program_isolation: bool = True  # whether programs must run in the bubblewrap sandbox
+    program_upload: int = 500_000_000  # size of a request body
+    programs: int = 1_000  # programs per upload
+    guest_programs: int = 2  # programs per upload of a guest
     program_jobs: int = 2  # uploads graded concurrently
-    program_cores: int = 2  # compilers and programs that run concurrently for each
+    program_cores: int = 2  # concurrent compilers and programs per upload
     # Uploaded logs
-    log_upload: int = 64_000_000  # body of a request
+    log_upload: int = 64_000_000  # size of a request body
     log_files: int = 4_000
     log_sets: int = 1_000
-    log_unpacked: int = 1_000_000_000  # content of a zip
+    log_unpacked: int = 1_000_000_000  # size of a zip after unpacking
     log_jobs: int = 2  # uploads graded concurrently
-    log_wait: float = 20.0  # how long another upload waits for them
-    log_seconds: float = 300.0  # for an upload
-    log_patience: float = 20.0  # for a log set
-    log_bytes: int = 16_000_000  # a log whose lines are stored
-    log_kept: int = 32_000_000  # stored of an upload, compressed
-    log_gradings: int = 200  # stored uploads; the oldest make room
-    log_room: int = 500_000_000  # of all stored uploads
-    log_lines: int = 500  # in one answer
-    replays: int = 12  # in memory
+    log_wait: float = 20.0  # how long an upload waits for a free worker process
+    log_seconds: float = 300.0  # processor time per upload
+    log_patience: float = 20.0  # time per log set
+    log_bytes: int = 16_000_000  # the lines of a larger log are not stored
+    log_kept: int = 32_000_000  # compressed size of the stored logs of one upload
+    log_gradings: int = 200  # stored uploads; beyond this, the oldest are deleted
+    log_room: int = 500_000_000  # total size of all stored uploads
+    log_lines: int = 500  # lines of a log in one response
+    replays: int = 12  # replays of logs in memory
 
     def check_text(self, text: str, name: str) -> None:
         """Raise `ProblemError` if a scenario would take too long to parse."""
@@ -181,17 +185,19 @@ class ServerLimits:
             )
 
     def parse_actions(self, inputs: RunInputs, line: str | list[str], tick: int) -> list[Action]:
-        """Return the actions of one line or several, for `tick`, the next one that is computed.
+        """Parse one or more action lines that a client injects into a run.
 
-        Raises `ProblemError` if the run with these actions could not be written as a `.conf`.
+        `tick` is the next tick that the run will compute. Raises `ProblemError` if a line is
+        invalid, or if the run would have too many actions or peers, or be too large to save as a
+        `.conf`.
         """
         lines = [line] if isinstance(line, str) else line
         if len(inputs.lines) + len(lines) > self.actions:
             raise too_many(f"a run takes at most {self.actions} injected actions", "too-large")
         try:
             actions = [*parse_all_injected(lines, tick, inputs.scenario, inputs.actions)]
-            # A file only gets a warning for this. Whoever sends a line to a server would not see
-            # that warning, and a typing mistake would crash the peer that handles the line.
+            # In a file, an argument outside the allowed choices only causes a warning. A client
+            # would not see that warning, and a typo would crash the peer that handles the action.
             for action in actions:
                 inputs.scenario.capabilities.check_choices(action)
         except ScenarioError as error:

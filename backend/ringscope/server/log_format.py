@@ -1,6 +1,6 @@
-"""The server's log on standard error: lines of text, or JSON objects for machines.
+"""Configure the server's log on standard error, as lines of text or as JSON objects.
 
-The environment passes the format on to worker processes, which write there, too.
+Worker processes write to the same log. They get its format and level from environment variables.
 """
 
 import logging
@@ -17,7 +17,7 @@ _FORMAT, _LEVEL = "RINGSCOPE_LOG_FORMAT", "RINGSCOPE_LOG_LEVEL"
 
 
 class _JsonFormatter(logging.Formatter):
-    """Formats a record as a JSON object on one line, with the `fields` of its `extra`."""
+    """Formats a record as one line of JSON, including any values in `extra={"fields": ...}`."""
 
     def format(self, record: logging.LogRecord) -> str:
         line = {
@@ -33,13 +33,13 @@ class _JsonFormatter(logging.Formatter):
 
 
 def choose_log(log_format: LogFormat, level: LogLevel) -> None:
-    """Log in this format from now on, also in new worker processes."""
+    """Set up logging with this format and level, here and in worker processes started later."""
     os.environ.update({_FORMAT: log_format, _LEVEL: level})
     start_log()
 
 
 def start_log() -> None:
-    """Log as the environment says; by default warnings as text."""
+    """Set up logging from environment variables. The default is to log warnings as text."""
     handler = logging.StreamHandler()
     text = logging.Formatter("%(levelname)s %(name)s: %(message)s")
     handler.setFormatter(_JsonFormatter() if os.environ.get(_FORMAT) == "json" else text)

@@ -1,7 +1,7 @@
-"""Clock, sleep and background tasks, the same with threads and with eventlet.
+"""Time and cooperative scheduling, with one interface for both threads and eventlet.
 
-With eventlet all requests share one thread, so long work is cut into time slices and yields between
-them.
+With eventlet, all requests share one thread. Long work is therefore split into time slices, and
+yields to other requests between them.
 """
 
 from collections.abc import Callable
@@ -11,7 +11,7 @@ from threading import RLock
 
 from ringscope.server.problems import ProblemError
 
-#: The longest time slice, in seconds: all other requests wait as long.
+#: The length of a time slice, in seconds. All other requests are blocked during a slice.
 SLICE_SECONDS = 0.002
 
 
@@ -23,14 +23,15 @@ class ClientDisconnectedError(ProblemError):
 
 
 def always_wanted() -> bool:
-    """Return True: the result is wanted, however long it takes."""
+    """Return True. This is the default `wanted` callback, for work that is never cancelled."""
     return True
 
 
 class TimeSlice:
-    """To be called between two steps of long work; yields when the time slice is over.
+    """A callable that long work calls between steps, so that other requests can run.
 
-    Raises `ClientDisconnectedError` when the result is not `wanted` any more.
+    A call yields only if the current time slice has expired. After yielding, it raises
+    `ClientDisconnectedError` if `wanted()` returns False.
     """
 
     def __init__(self, runtime: "Runtime", wanted: Callable[[], bool] = always_wanted) -> None:
@@ -39,7 +40,7 @@ class TimeSlice:
         self._end = runtime.now() + SLICE_SECONDS
 
     def __call__(self) -> None:
-        """Yield if the time slice is over, and begin the next one."""
+        """Yield to other requests if the time slice has expired, and then start a new slice."""
         if self._runtime.now() >= self._end:
             self._runtime.yield_now()
             if not self._wanted():
@@ -49,10 +50,11 @@ class TimeSlice:
 
 @dataclass(frozen=True, slots=True)
 class Runtime:
-    """A clock, a way to sleep, and a way to start a background task.
+    """The server's functions to read the clock, to sleep, and to start a background task.
 
-    Between two looks at the sockets, at most one request and one background task get a time slice,
-    however many have work to do. So a new request never waits for more than two slices.
+    Two locks keep the server responsive. Between two polls of the sockets, at most one request and
+    one background task get a time slice, no matter how many are ready. A new request therefore
+    waits for at most two slices.
     """
 
     now: Callable[[], float]
@@ -62,16 +64,16 @@ class Runtime:
     _background_turn: AbstractContextManager[object] = field(default_factory=RLock)
 
     def yield_now(self) -> None:
-        """Yield between two time slices of a request."""
+        """Let other requests and background tasks run before the current request continues."""
         with self._request_turn:
             self.sleep(0)
 
     def wait(self, seconds: float) -> None:
-        """Wait at least `seconds` for the next time slice of a background task."""
+        """Suspend the calling background task for at least `seconds`, until its next turn."""
         self.sleep(seconds)
         with self._background_turn:
             self.sleep(0)
 
     def time_slice(self, wanted: Callable[[], bool] = always_wanted) -> TimeSlice:
-        """Return a new time slice, which begins now."""
+        """Return a function that long work calls between steps to yield to other requests."""
         return TimeSlice(self, wanted)

@@ -1,4 +1,4 @@
-"""The parts of a server, wired together; they know neither Flask nor sockets."""
+"""Create the components of a server and connect them, independently of Flask and sockets."""
 
 import logging
 from collections.abc import Callable, Sequence
@@ -28,20 +28,23 @@ from ringscope.server.storage.storage import Storage
 _log = logging.getLogger(__name__)
 
 _MAINTENANCE_SECONDS = 5.0
-#: Between two looks at the served files.
+#: How often the served files are checked for changes, in seconds.
 _WATCH_SECONDS = 0.2
-#: For this long after the start, the first picture has the processor to itself.
+#: Grading starts this many seconds after the server, so that the dashboard can appear first.
 _PICTURE_SECONDS = 0.5
 
 
-#: The server itself.
+#: The caller of commands that the server issues itself. It is trusted.
 INTERNAL_CALLER = Caller()
 
 
 @dataclass(frozen=True, slots=True)
 class Services:
-    """What a command can use, and its caller; the application has it as
-    `app.extensions["ringscope"]`."""
+    """The components of the server, which every command receives as its first argument.
+
+    Each call of a command gets a copy in which `caller` is the calling client. The Flask
+    application keeps the original in `app.extensions["ringscope"]`.
+    """
 
     limits: ServerLimits
     runtime: Runtime
@@ -64,20 +67,23 @@ class Services:
     caller: Caller = INTERNAL_CALLER
 
     def run_maintenance(self, *more: Callable[[], object]) -> None:
-        """Free what is not used any more, every few seconds until the server stops.
+        """Free unused resources and retry failed writes, every few seconds until the server stops.
 
-        more: functions that are called as well.
+        The functions in `more` are also called in each round.
         """
         parts = self.runs, self.gradings, self.workers, self.lectures
         cleanups = (part.cleanup for part in parts)
         self._repeat(_MAINTENANCE_SECONDS, self.storage.retry_writes, *cleanups, *more)
 
     def watch_files(self) -> None:
-        """Load the served files whenever they are saved, until the server stops."""
+        """Reload the served files whenever they are saved, until the server stops."""
         self._repeat(_WATCH_SECONDS, self.files.refresh)
 
     def tell_standings(self, say: Callable[[str], object]) -> None:
-        """Say the points of served code and what to mend next at each save, until the end."""
+        """Report the grade of the served code after each save, until the server stops.
+
+        `say` is called with a text that contains the points and the next thing to fix.
+        """
 
         def tell() -> None:
             self.standings.tell(say)
@@ -90,13 +96,13 @@ class Services:
             for function in functions:
                 try:
                     function()
-                except Exception:  # an error in one must not end the others
+                except Exception:  # One failing function must not stop the others.
                     if not self.storage.closed:
                         _log.exception("%s failed", function.__qualname__)
             self.runtime.sleep(seconds)
 
     def close(self) -> None:
-        """Store the progress of everything, and stop."""
+        """Save the progress of all runs, stop all jobs and workers, and close the database."""
         self.runs.close()
         for jobs in self.gradings, self.program_gradings, self.hunts:
             jobs.close()
@@ -114,10 +120,15 @@ def create_services(
     pool: type[WorkerPool] = WorkerPool,
     secrets: Sequence[Path] = (),
 ) -> Services:
-    """Return the services of a new server that stores its data in `folder`.
+    """Create the components of a new server that stores its data in `folder`.
 
-    secrets: further files that uploaded programs must not see.
-    Raises `CannotOpenError` if the folder cannot be used, and `ScenarioError`.
+    Args:
+        offer: The local nodes and scenarios to serve.
+        secrets: Additional files that uploaded programs must not be able to read.
+
+    Raises:
+        CannotOpenError: If `folder` cannot be used.
+        ScenarioError: If two served nodes have the same name.
     """
     storage = Storage(folder)
     offer = offer or FileOffer()
@@ -128,7 +139,7 @@ def create_services(
     files.before_build = workers.prepare
     runs = RunManager(storage, workers, limits, runtime)
     runs.publisher = broadcast = Broadcaster(runs.get_viewable, sender, runtime)
-    # This folder is emptied, so it has a name that no folder of the user has.
+    # The uploads folder is emptied at startup, so its name must not match a user's folder.
     logs = LogGradings(storage.logs, library, workers, limits, folder / "ringscope.uploads")
     checks = NodeChecks(workers, limits, runtime, files)
     return Services(

@@ -1,15 +1,15 @@
-"""The contract between server and page: all values that travel over Socket.IO or REST.
+"""The types that the server sends to clients over REST and Socket.IO.
 
-`make types` generates `frontend/src/wire.ts` from these types; a test compares them.
+`make types` generates `frontend/src/wire.ts` from these types, and a test checks that the file is
+up to date. Bytes, such as `Snapshot.ages`, are sent as base64.
 
-The events that a page may send are commands, see `ringscope.server.commands`. The server sends:
-    `frame`  `Frame`      at most 25 per second and run; only the latest one counts
-    `run`    `RunInfo`    when something about the run as a whole has changed
-    `grade`  `RunGrade`   when the run ends, and at most once a second before
-    `gone`   `Problem`    why a run cannot be watched any more
-    `files`  `ServedFileList`  after `follow`, when a served file was saved
+The Socket.IO events that a client may send are in `ringscope.server.commands`. The server sends:
 
-Bytes, such as `Snapshot.ages`, travel as base64.
+- `frame` (`Frame`): the state of a run, at most 25 times per second. Ticks may be skipped.
+- `run` (`RunInfo`): when a run's status, speed, actions or label change.
+- `grade` (`RunGrade`): when a run ends, and at most once per second before that.
+- `gone` (`Problem`): when a run can no longer be watched, with the reason.
+- `files` (`ServedFileList`): when a served file is saved, if the client has sent `follow`.
 """
 
 from collections.abc import Sequence
@@ -66,9 +66,9 @@ GradingState = Literal["running", "done", "failed", "cancelled"]
 
 
 class Problem(msgspec.Struct, frozen=True):
-    """An error, in the form of RFC 9457 (application/problem+json).
+    """An error, in the format of RFC 9457 (application/problem+json).
 
-    `line`: of the text that was sent, if one is to blame.
+    If the error is in a text that the client sent, `line` is the number of the faulty line.
     """
 
     title: str
@@ -78,15 +78,24 @@ class Problem(msgspec.Struct, frozen=True):
     line: int | msgspec.UnsetType = msgspec.UNSET
 
 
-#: `course`: the course's seven scenarios. `fault`: each shows one kind of fault. `ours`: all others
-#: that ship with Ringscope. `node`: the examples of nodes. `served`: files that the operator named.
+#: Where a scenario comes from:
+#: - `course`: one of the course's seven scenarios.
+#: - `fault`: a shipped scenario that demonstrates one kind of fault.
+#: - `ours`: any other scenario that ships with Ringscope.
+#: - `node`: a shipped example node.
+#: - `served`: a file that was passed to `ringscope serve`.
 ScenarioGroup = Literal["course", "ours", "fault", "uploaded", "node", "served"]
 
 
 class ScenarioInfo(msgspec.Struct, frozen=True):
-    """A scenario. `shipped`: it comes with Ringscope or from a served file, so no client can
-    change it. `summary`: its first comment, or a sentence made from its settings. `notes`: as in
-    `CheckedConf`, and only in the answer to an upload."""
+    """A scenario in the server's library.
+
+    Attributes:
+        shipped: Whether it comes with Ringscope or from a served file. If so, no client can change
+            it.
+        summary: Its first comment, or a sentence generated from its settings.
+        notes: Warnings as in `CheckedConf`. They are only set in the response to an upload.
+    """
 
     name: str
     text: str
@@ -97,13 +106,19 @@ class ScenarioInfo(msgspec.Struct, frozen=True):
 
 
 class ServedFile(msgspec.Struct, frozen=True):
-    """A `file` that the server reads again when it is saved, and the `name` of its scenario.
+    """A node or scenario on the server's disk, which the server reloads whenever it is saved.
 
-    `version` and, for a `.py`, `node` (as in `NODE`) are of the last content that could be loaded.
-    `error`: why today's cannot, and `line`: the one of this file's code that is to blame, if any.
+    `source` and `tests` are only set for a node that was passed to the server directly, and not as
+    part of a folder of nodes.
 
-    Of a node that was named to the server itself, and not by its folder: `source` is what to call
-    it, such as `my-mp2/`, and `tests` are the course's scenarios that grade it.
+    Attributes:
+        name: The name of its scenario in the library.
+        node: For a node, the `NODE` value of the last version that could be loaded.
+        version: Identifies the last content that could be loaded.
+        error: Why the current content cannot be loaded, or null if it can.
+        source: How to refer to the code in messages, such as `my-mp2/`.
+        tests: The names of the course's scenarios that grade the node.
+        line: The line of this file that caused `error`, if known.
     """
 
     file: str
@@ -117,17 +132,20 @@ class ServedFile(msgspec.Struct, frozen=True):
 
 
 class ServedFileList(msgspec.Struct, frozen=True):
-    """All files that are served."""
+    """The current state of all files that the server reloads when they are saved."""
 
     files: Sequence[ServedFile]
 
 
 class Frame(msgspec.Struct, frozen=True, gc=False):
-    """What viewers of a run are sent. `number` counts the frames of a run; a page that misses one
-    has to watch the run again.
+    """An update of a run's state, which is sent to the clients that watch the run.
 
-    `complete`: it has everything. Otherwise `history` has what changed since frame `number - 1`,
-    and `snapshot.keys` is null if they are unchanged. The frame of a seek has no history.
+    Attributes:
+        number: The sequence number of the frame in its run. A client that misses a frame must send
+            `watch` again.
+        complete: Whether the frame stands alone. If not, `history` has only the changes since the
+            previous frame, and `snapshot.keys` is null if the keys are unchanged.
+        history: Null in the response to `seek`.
     """
 
     run: str
@@ -139,11 +157,15 @@ class Frame(msgspec.Struct, frozen=True, gc=False):
 
 
 class Grading(msgspec.Struct, frozen=True):
-    """A grading of scenarios, of which `done` of `total` runs are complete.
+    """The progress and results of a job that grades scenarios.
 
-    `reports`: one per seed, as far as they are known. `error`: why it `failed`.
-    `nodes`: whose code is graded; none: the built-in store. `verdict`: on all reports together,
-    null until they are complete. `summary`: the same in words, with the points.
+    Attributes:
+        done: How many of the `total` runs are complete.
+        reports: One report for each seed that has been graded so far.
+        error: The reason, if the state is `failed`.
+        nodes: The names of the graded nodes. It is empty if the built-in store is graded.
+        verdict: The verdict on all reports together, or null until they are complete.
+        summary: The verdict and the points, in words.
     """
 
     job: str
@@ -160,7 +182,10 @@ class Grading(msgspec.Struct, frozen=True):
 
 
 class Assumption(msgspec.Struct, frozen=True):
-    """Something that a node assumes, as a clause in `text`; `is_dropped`: in this search."""
+    """An assumption that a node declares about its environment.
+
+    `text` describes the assumption. `is_dropped` is true if this search may violate it.
+    """
 
     name: str
     text: str
@@ -168,15 +193,23 @@ class Assumption(msgspec.Struct, frozen=True):
 
 
 class Hunt(msgspec.Struct, frozen=True):
-    """A search for runs of `scenario` that violate a guarantee.
+    """The progress and results of a search for runs of `scenario` that violate a guarantee.
 
-    `tried`: schedules so far; `broke`: those that violated a guarantee; `seconds`: how long it has
-    taken; `shrinking`: one of them is being made smaller, and has `lines` left. `error`: why it
-    `failed` or was ended. `coverage`: what the schedules have reached and checked, in sentences.
-    `assumptions`: those that its node declares. `code`: what they have reached of the code of the
-    `node`, which is named as in `NODE`. `smallest`: the run that is `shrinking`, as it is now; if
-    the search is cancelled, that is the last of its `findings`. `lacking`: the properties that no
-    schedule has checked so far, and without which the search does not pass.
+    Attributes:
+        tried: The number of schedules (generated scenarios) that have been run so far.
+        broke: How many of them violated a guarantee.
+        seconds: How long the search has taken so far.
+        shrinking: Whether a failing schedule is being reduced to a smaller one.
+        error: Why the search failed, or why the server cancelled it.
+        lines: How many lines are left in the schedule that is being shrunk.
+        coverage: Sentences that describe what the schedules have exercised and checked.
+        assumptions: The assumptions that the node declares.
+        node: The `NODE` value of the node under test, or null for the built-in store.
+        code: Which parts of the node's code the schedules have executed.
+        smallest: The current form of the schedule that is being shrunk. If the search is cancelled,
+            it becomes the last of the `findings`.
+        lacking: The properties that no schedule has checked yet. The search cannot pass until they
+            are checked.
     """
 
     job: str
@@ -198,10 +231,14 @@ class Hunt(msgspec.Struct, frozen=True):
 
 
 class LogOf(msgspec.Struct, frozen=True):
-    """The log of one of the course's scenarios, `test`, in a log set.
+    """A summary of one uploaded log.
 
-    `replay`: id of the run that shows it, and of its lines; null: there is none, for the reason
-    `why`. `lines`: how many it has; `unread`: those that are neither blank nor understood.
+    Attributes:
+        test: The course's scenario that produced the log.
+        replay: The id of the log, and of the run that replays it. Null if there is no replay.
+        lines: The number of lines in the log.
+        unread: The number of non-blank lines that could not be parsed.
+        why: Why there is no replay, or why the lines are not stored.
     """
 
     test: str
@@ -212,16 +249,21 @@ class LogOf(msgspec.Struct, frozen=True):
 
 
 class LogSetGrade(msgspec.Struct, frozen=True):
-    """The grade of the logs of one submission, called `path`.
+    """The grade for the logs of one submission.
 
-    `official` and `strict`: null if that rubric was not requested. `error`: a sentence, if the logs
-    could not be graded; then `kind` may be null. `notes`: what else is worth knowing.
-    `page`: id of a grading with only this student's grades. `missing`: scenarios without a log.
-    `to_mend`: the distinct causes of lost points, by rubric.
-    `uncorrected`: the grade as it was, if the final grade differs; the first note says why.
-    `needs_scenario`: the error is that the log does not tell its scenario.
-    `maximum`: the full marks of the whole assignment; 0 if unknown.
-    `verdict`: what decides about passing beside the checks, such as a correction.
+    Attributes:
+        path: The name of the submission.
+        kind: The assignment. It may be null if there is an `error`.
+        official, strict: The result under each rubric, or null if that rubric was not requested.
+        notes: Additional information for the reader.
+        error: Why the logs could not be graded, or null.
+        page: The id of a grading that contains only this student's grades.
+        missing: The scenarios for which there is no log.
+        to_mend: For each rubric, the distinct causes of lost points.
+        uncorrected: The original grade, if the final grade differs. The first note says why.
+        needs_scenario: Whether the error is that the log's scenario is unknown.
+        maximum: The full marks of the whole assignment, or 0 if unknown.
+        verdict: Anything besides the checks that decides about passing, such as a correction.
     """
 
     path: str
@@ -241,12 +283,17 @@ class LogSetGrade(msgspec.Struct, frozen=True):
 
 
 class LogGrading(msgspec.Struct, frozen=True):
-    """The grades of an upload; stored until newer ones need the room.
+    """The grades of an upload. They are stored until the space is needed for newer uploads.
 
-    `rules`: which run counts, if programs were uploaded. Of a class: `remarks` say what was assumed
-    and who is missing, `problems` what staff have to settle, such as files of no student, and
-    `tables` are its further reports. `exports`: what the platforms' tables would do there.
-    `sheet`: the points of each person, the roster, and the choices of staff.
+    The fields after `rules` are used when a whole class is graded.
+
+    Attributes:
+        rules: If programs were uploaded, a description of which run counts for the grade.
+        remarks: Notes on what was assumed, and on which students are missing.
+        problems: Issues that staff must resolve, such as files that belong to no student.
+        tables: The file names of the additional reports that can be downloaded.
+        exports: For each learning platform, what importing its table would do.
+        sheet: The points of each person, the roster, and the choices of the staff.
     """
 
     id: str
@@ -261,9 +308,10 @@ class LogGrading(msgspec.Struct, frozen=True):
 
 
 class ProgramGrading(msgspec.Struct, frozen=True):
-    """A job that has graded `done` of `total` programs.
+    """The progress of a job that grades programs: `done` of `total` programs are graded.
 
-    Once it is done it has a `book` and `exports`, and `job` is also the id of a `LogGrading`.
+    When the job has finished, `book` and `exports` hold the grades, and `job` is also the id of a
+    `LogGrading` for the programs' logs.
     """
 
     job: str
@@ -276,7 +324,7 @@ class ProgramGrading(msgspec.Struct, frozen=True):
 
 
 class LogLines(msgspec.Struct, frozen=True):
-    """Lines of a log, which has `total` lines; `first`: number of the first one."""
+    """Consecutive lines of a log, starting at line number `first`. The log has `total` lines."""
 
     first: int
     total: int
@@ -284,10 +332,13 @@ class LogLines(msgspec.Struct, frozen=True):
 
 
 class RecognizedFile(msgspec.Struct, frozen=True):
-    """What a file is, by its content. `name`: a valid one for its scenario or lesson.
+    """The kind of an uploaded file, as detected from its content, and its decoded text.
 
-    `text`: empty for logs and archives, and if `error` says why it has none. `notes`: what was
-    assumed.
+    Attributes:
+        name: A valid scenario or lesson name, derived from the file name.
+        text: The decoded text. It is empty for logs and archives, and if there is an `error`.
+        notes: What was assumed in reading the file.
+        error: Why the file could not be decoded, or null.
     """
 
     kind: FileKind
@@ -298,7 +349,7 @@ class RecognizedFile(msgspec.Struct, frozen=True):
 
 
 class ConfProblem(msgspec.Struct, frozen=True):
-    """An error on `line` (from 1) of a `.conf`; null: it concerns the whole file."""
+    """An error in a `.conf`. `line` counts from 1, and is null if the whole file is affected."""
 
     line: int | None
     message: str
@@ -312,10 +363,12 @@ class StateHash(msgspec.Struct, frozen=True):
 
 
 class CheckedConf(msgspec.Struct, frozen=True):
-    """The result of checking a `.conf`: its errors, or else the run that it describes.
+    """The result of checking a `.conf`: either its errors, or the run that it describes.
 
-    `notes`: what was assumed in reading it, and its words that have no effect. Each continues the
-    name of the file. `constants`: those of its node.
+    Attributes:
+        notes: Warnings about what was assumed in parsing, and about settings that have no effect.
+            Each is the rest of a sentence that starts with the file name.
+        constants: The constants of the scenario's node that a `.conf` can set.
     """
 
     problems: Sequence[ConfProblem]
@@ -328,7 +381,7 @@ class CheckedConf(msgspec.Struct, frozen=True):
 
 
 class Done(msgspec.Struct, frozen=True):
-    """An answer without content."""
+    """An empty response, which only reports success."""
 
 
 #: Payloads of the events that the server sends, by name.

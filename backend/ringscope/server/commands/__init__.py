@@ -1,4 +1,9 @@
-"""All commands of a server, over REST and Socket.IO; `table` explains how to add one."""
+"""The commands that clients can call over REST and Socket.IO.
+
+A command is a function with the decorator `@rest` or `@event`. Importing this package registers all
+commands in `ROUTES` and `EVENTS`. Start reading with `table`, which explains how to add a command,
+and then with `runs`.
+"""
 
 from ringscope.server.commands import (
     classroom,

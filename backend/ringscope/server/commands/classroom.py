@@ -1,4 +1,4 @@
-"""Commands of a classroom: lectures in which phones vote, and short addresses of lessons."""
+"""Commands for teaching: lectures in which students vote on phones, and shared lessons."""
 
 from typing import Annotated
 
@@ -26,7 +26,7 @@ def open_lecture(server: Services, title: LectureTitle) -> Lecture:
 
 @rest("GET /api/lectures/<code>")
 def read_lecture(server: Services, code: ShortCode) -> Lecture:
-    """Read the votes of a lecture."""
+    """Get the questions of a lecture and the votes so far."""
     return server.lectures.read(code)
 
 
@@ -40,7 +40,10 @@ def show_question(
     over: Annotated[bool, Meta(description="show each phone its score")] = False,
     title: LectureTitle = "",
 ) -> Lecture:
-    """Show a question on the phones, or none."""
+    """Show a question on the students' phones.
+
+    Without a question, the current one is hidden, unless its answer has been revealed.
+    """
     poll = StoredPoll(scene, question, revealed) if question else None
     return server.lectures.show(code, poll, over, title)
 
@@ -51,20 +54,23 @@ def read_ballot(
     code: ShortCode,
     version: Annotated[int, Meta(description="wait up to 25 s for another one")] | None = None,
 ) -> Ballot:
-    """Read what a phone shows."""
+    """Get the current question, vote and score for the calling phone.
+
+    If `version` is still the current version, the request waits up to 25 seconds for a change.
+    """
     return server.lectures.ballot(code, server.caller.key, version)
 
 
 @rest("POST /api/lectures/<code>/ballot", open_to="anyone")
 def vote(server: Services, code: ShortCode, poll: ListIndex, choice: ListIndex) -> Ballot:
-    """Vote, or change the vote of this guest key."""
+    """Vote on the current question. A second vote with the same guest key replaces the first."""
     if not server.caller.key:
         raise invalid("a vote needs a random key, as 'Ringscope-Guest: <16 or more characters>'")
     return server.lectures.vote(code, server.caller.key, poll, choice)
 
 
 class SharedLesson(msgspec.Struct, frozen=True):
-    """A lesson that opens at /learn/`code`."""
+    """A stored lesson that anyone can open at /learn/CODE, where CODE is its `code`."""
 
     code: str
     name: str
@@ -72,14 +78,14 @@ class SharedLesson(msgspec.Struct, frozen=True):
 
 @rest("POST /api/shared-lessons", status=201, location="/api/lessons/{code}")
 def share_lesson(server: Services, text: LessonText, name: LessonName = "lesson") -> SharedLesson:
-    """Check a lesson, and store it under a short address."""
+    """Validate a lesson file and store it, so that it can be opened with a short URL."""
     server.lessons.play(text, name, server.caller)
     return SharedLesson(server.storage.lessons.save(name, text, server.limits.lessons), name)
 
 
 @rest("GET /api/shared-lessons")
 def list_shared_lessons(server: Services) -> list[SharedLesson]:
-    """List the lessons that have a short address."""
+    """List the shared lessons, with the codes of their short URLs."""
     return [SharedLesson(*one) for one in server.storage.lessons.names().items()]
 
 

@@ -1,4 +1,4 @@
-"""Commands that look into a student's C++: its variables, its review, and a debugger."""
+"""Commands to inspect a student's C++: read its variables, list build problems, and debug it."""
 
 from pathlib import Path
 from typing import Annotated
@@ -14,7 +14,7 @@ from ringscope.server.problems import invalid
 from ringscope.server.services import Services
 from ringscope.simulation.run_name import RunName
 
-#: The number of runs whose `.conf` is kept for `ringscope debug`.
+#: How many earlier `.conf` files are kept for `ringscope debug`.
 _KEPT_CONFS = 20
 
 
@@ -25,7 +25,7 @@ def read_variables(
     peer: Annotated[int, Meta(ge=1, description="its number")],
     after: Annotated[int, Meta(ge=0, description="the number of ticks that have passed")],
 ) -> Variables:
-    """Read `memberList` and the hash table of a peer that runs C++."""
+    """Get `memberList` and the hash table of a peer that runs C++, after `after` ticks."""
     session = server.runs.find(run)
     if after > session.tick:
         raise invalid(f"only {session.tick} ticks have been computed yet, not {after}")
@@ -35,16 +35,19 @@ def read_variables(
 
 @rest("GET /api/runs/<run>/review")
 def read_review(server: Services, run: RunId) -> Remarks:
-    """Read what `make` and the course's script would make of the C++ of a run."""
+    """List the build problems and compiler warnings of the C++ code that a run uses.
+
+    The problems are those that would occur with `make` or with the course's grading script.
+    """
     if (code := server.runs.find(run).inputs.scenario.code) is None:
         return Remarks("", (), ())
     return server.checks.result(review_node(code.reference), code)
 
 
 class DebugCommand(msgspec.Struct, frozen=True):
-    """A `command` for the server's machine; null if the run has no C++.
+    """A shell command that debugs a run on the server's machine.
 
-    Add `--tick` and `--peer` to it, or `--message`.
+    Add `--tick` and `--peer` to it, or `--message`. `command` is null if the run has no C++ code.
     """
 
     command: str | None
@@ -52,7 +55,7 @@ class DebugCommand(msgspec.Struct, frozen=True):
 
 @rest("POST /api/runs/<run>/debug")
 def prepare_debugger(server: Services, run: RunId) -> DebugCommand:
-    """Save a run of C++ for `ringscope debug`, and name the command that replays it."""
+    """Save a C++ run as a file, and return the `ringscope debug` command that replays it."""
     info, scenario = server.runs.info(run), server.runs.find(run).inputs.scenario
     if scenario.code is None or not scenario.capabilities.writes_log:
         return DebugCommand(None)

@@ -1,4 +1,4 @@
-"""The command that runs an experiment."""
+"""The command that runs an experiment: one scenario, measured over many settings and seeds."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import closing
@@ -39,7 +39,10 @@ def run_experiment(
     node: NodeName = None,
     membership: Membership = None,
 ) -> Annotated[Iterator[bytes], ExperimentProgress]:
-    """Measure every combination of values with every seed; each line has further runs."""
+    """Run a scenario with every combination of the settings in `vary`, and with every seed.
+
+    The response is a stream of JSON lines. Each line has the measures of the newly finished runs.
+    """
     limits = server.limits
     if (runs := seeds * prod(map(len, vary.values()))) > limits.experiment_runs:
         raise invalid(
@@ -55,5 +58,5 @@ def run_experiment(
         yield _json(next(reports)) + b"\n"
         try:
             yield from (_json(report) + b"\n" for report in reports)
-        except ProblemError as error:  # too late for a status
+        except ProblemError as error:  # The HTTP status has already been sent.
             yield _json(ExperimentProgress([], error.problem.detail)) + b"\n"

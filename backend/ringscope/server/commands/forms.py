@@ -1,7 +1,7 @@
-"""Parses the form of a request, or refuses the request with the cause.
+"""A strict form parser that rejects a damaged form with an explanation.
 
 Werkzeug's parser returns an empty form for a body that it cannot parse. A command would then use
-its defaults, and grade the shipped scenarios in place of the uploaded one.
+its defaults, and grade the shipped scenarios instead of the uploaded scenario.
 """
 
 from collections.abc import Iterator
@@ -28,7 +28,7 @@ _HOW_TO_SEND = (
 
 
 def add_note(note: str) -> None:
-    """Add a header `Ringscope-Note` to the answer, to report what was assumed about the request.
+    """Add a `Ringscope-Note` header to the response, to report an assumption about the request.
 
     A header can hold only printable ASCII, so other characters are percent-encoded.
     """
@@ -44,7 +44,7 @@ def _unreadable(cause: str) -> ProblemError:
 
 
 class _Decoder(multipart.MultipartDecoder):
-    """Also reads file names that are not UTF-8, as clients on Windows send them."""
+    """A multipart decoder that also accepts the non-UTF-8 file names that Windows clients send."""
 
     def __init__(self, boundary: str, parser: FormDataParser) -> None:
         super().__init__(
@@ -53,7 +53,7 @@ class _Decoder(multipart.MultipartDecoder):
         self.guessed_encodings: set[str] = set()
 
     def events_in(self, stream: IO[bytes]) -> Iterator[multipart.Event]:
-        """Yield the events of a whole body; raises `ProblemError` if it is damaged."""
+        """Yield the parser events of a multipart body. Raises `ProblemError` if it is damaged."""
         self.receive_data(stream.read(_CHUNK_BYTES))
         if not self.buffer:
             return
@@ -94,7 +94,7 @@ class _StrictParser(FormDataParser):
         content_length: int | None,
         options: dict[str, str] | None = None,
     ) -> tuple[IO[bytes], MultiDict[str, Any], MultiDict[str, Any]]:
-        """Return the stream, the texts and the files; raises `ProblemError` for a damaged form."""
+        """Return the stream, text fields and files. Raises `ProblemError` for a damaged form."""
         if mimetype == MULTIPART:
             return stream, *self._read_parts(stream, (options or {}).get("boundary", ""))
         self.silent = False

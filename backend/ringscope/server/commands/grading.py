@@ -1,4 +1,4 @@
-"""Commands that grade scenarios over many seeds, and uploaded logs."""
+"""Commands that grade scenarios over many seeds, and commands that grade uploaded logs."""
 
 from collections.abc import Callable, Mapping, Sequence
 from typing import Annotated, Any, Literal
@@ -36,7 +36,7 @@ from ringscope.server.storage.log_storage import GzippedGrading
 from ringscope.server.wire import Grading, LogGrading, LogLines
 
 LineNumber = Annotated[int, Meta(ge=1, le=2**53)]
-#: The longest that a request waits for a grading, in seconds.
+#: The longest time that a request may wait for a grading, in seconds.
 MAX_WAIT = 3600.0
 Seeds = Annotated[str, Meta(max_length=64, description="for example 1-200")] | None
 Wait = Annotated[float, Meta(ge=0, le=MAX_WAIT, description="seconds to wait for the end")] | None
@@ -58,7 +58,11 @@ ConfOfLogs = (
 def reports(
     address: str, forms: Mapping[str, tuple[str, str]] = REPORTS, **options: Any
 ) -> Callable[[F], F]:
-    """Like `rest`, with a route below `address` for each format; the command gets it as `form`."""
+    """Return a decorator that registers a command like `rest`, once for each report format.
+
+    `forms` maps each format to a file name and a media type. The file name is appended to
+    `address`, and the command receives the format as its argument `form`.
+    """
 
     def register(command: F) -> F:
         for form, (file, media) in forms.items():
@@ -84,7 +88,10 @@ def grade_scenarios(
     node: NodeName = None,
     membership: Membership = None,
 ) -> Grading:
-    """Grade scenarios, or the course's seven; a grading that takes long becomes a job."""
+    """Grade the given scenarios, or the course's seven scenarios if none are given.
+
+    If the grading takes longer than `wait` seconds, it continues as a job that can be polled.
+    """
     if seed is not None and seeds is not None:
         raise invalid("give either seed or seeds, not both")
     seeds = seeds if seed is None else str(seed)
@@ -112,7 +119,10 @@ def grade_scenarios(
 def _to_grade(
     server: Services, given: Conf | str, node: str | None, membership: str | None
 ) -> list[tuple[str, str]]:
-    """Return names and texts; as in the shell, a node's name stands for the course's scenarios."""
+    """Return the (name, text) pairs of the scenarios that `given` stands for.
+
+    As on the command line, the name of a node stands for the course's scenarios with that node.
+    """
     if isinstance(given, Conf):
         conf = choose_scenario(server, None, given.text, given.name, node, membership)
         return [(conf.name, conf.text)]
@@ -142,19 +152,19 @@ def grade_for_ci(
     node: NodeName = None,
     membership: Membership = None,
 ) -> str:
-    """Grade scenarios, and answer in the format of JUnit when all are graded."""
+    """Grade scenarios, wait until all are graded, and return the results as JUnit XML."""
     named = scenario, text, name, node, membership
     return _junit(grade_scenarios(server, scenarios, seed, seeds, wait, *named))
 
 
 @rest("GET /api/grade/<job>/junit.xml", media="text/xml")
 def read_grading_for_ci(server: Services, job: GradingId) -> str:
-    """Read a grading in the format of JUnit."""
+    """Get the results of a finished grading as JUnit XML."""
     return _junit(server.gradings.find(job))
 
 
 def _junit(grading: Grading) -> str:
-    """Return a complete grading as XML; raises `ProblemError` for any other."""
+    """Return a grading as JUnit XML. Raises `ProblemError` unless its state is "done"."""
     if grading.state != "done":
         reason = grading.error or f"it has done {grading.done} of {grading.total} runs"
         raise conflict(f"grading {grading.job} is {grading.state}: {reason}", "not-done")
@@ -163,7 +173,7 @@ def _junit(grading: Grading) -> str:
 
 @rest("GET /api/grade/<job>")
 def read_grading(server: Services, job: GradingId) -> Grading:
-    """Read the state of a grading."""
+    """Get the progress and results of a grading."""
     return server.gradings.find(job)
 
 
@@ -188,7 +198,7 @@ def grade_logs(
     kind: Exported | None = None,
     column: Column | None = None,
 ) -> Annotated[GzippedGrading, LogGrading]:
-    """Grade logs, or zips of them."""
+    """Grade uploaded log files, or zip archives of log files."""
     tables = {"roster": roster, "corrections": corrections}
     kinds = [one for one in TESTS if kind in (one, "both")]
     choices = StaffChoices(kinds, [column] if column else [])
@@ -209,7 +219,7 @@ def report_logs(
     kind: Exported | None = None,
     column: Column | None = None,
 ) -> str:
-    """Grade logs, and answer in this format."""
+    """Grade uploaded logs, and return a report in the format that the path names."""
     graded = grade_logs(server, log, conf, rubric, edition, roster, corrections, kind, column)
     return read_log_report(server, graded.id, form)
 
@@ -222,13 +232,16 @@ def choose_for_class(
     columns: Annotated[Sequence[Column], Meta(max_length=2)] = (),
     corrections: Sequence[Correction] = (),
 ) -> Annotated[GzippedGrading, LogGrading]:
-    """Replace what staff have decided about a class of logs or programs."""
+    """Replace the staff's choices for a graded class, and return the updated grades.
+
+    The choices are the assignments to export, their columns in Canvas, and manual corrections.
+    """
     return server.log_gradings.choose(grading, StaffChoices(assignments, columns, corrections))
 
 
 @reports("GET /api/grade-log/<grading>", BOOK_REPORTS)
 def read_log_report(server: Services, grading: GradingId, form: BookFormat) -> str:
-    """Read the grades of logs in this format."""
+    """Get the grades of uploaded logs as a report, in the format that the path names."""
     stored = server.log_gradings.find(grading).content
     report = logs_report(stored, form)
     return "".join(server.workers.results(report, small=len(stored) < SMALL_REPORT))
@@ -236,13 +249,13 @@ def read_log_report(server: Services, grading: GradingId, form: BookFormat) -> s
 
 @rest("GET /api/grade-log/<grading>")
 def read_log_grading(server: Services, grading: GradingId) -> Annotated[GzippedGrading, LogGrading]:
-    """Read the grades of logs."""
+    """Get the stored grades of uploaded logs."""
     return server.log_gradings.find(grading)
 
 
 @rest("DELETE /api/grade-log/<grading>", open_to="owner")
 def delete_log_grading(server: Services, grading: GradingId) -> None:
-    """Delete graded logs."""
+    """Delete a grading together with its uploaded logs."""
     server.log_gradings.delete(grading)
 
 

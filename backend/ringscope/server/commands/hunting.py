@@ -1,4 +1,4 @@
-"""Commands that search for failures."""
+"""Commands that start, poll and cancel a failure search (`hunt`)."""
 
 from collections.abc import Sequence
 from typing import Annotated
@@ -58,11 +58,15 @@ def start_hunt(
 
 @rest("GET /api/hunts/<job>")
 def read_hunt(server: Services, job: HuntId) -> Hunt:
-    """Read the state and the findings of a search."""
+    """Get the progress and the findings of a failure search."""
     return server.hunts.find(job)
 
 
-@rest("DELETE /api/hunts/<job>", open_to="guests")  # only its own client knows its id
+# No owner check is needed, because only the client that started a search knows its id.
+@rest("DELETE /api/hunts/<job>", open_to="guests")
 def cancel_hunt(server: Services, job: HuntId) -> None:
-    """Cancel a search; a run that it is shrinking becomes a finding as it is."""
+    """Cancel a failure search.
+
+    If the search is still shrinking a failing run, the smallest version so far becomes a finding.
+    """
     server.hunts.cancel(job)

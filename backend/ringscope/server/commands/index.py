@@ -1,4 +1,4 @@
-"""The command that lists all requests, so that `curl` needs no manual."""
+"""The command `GET /api`, which lists all endpoints so that the API can be explored with `curl`."""
 
 from collections.abc import Mapping, Sequence
 from typing import Annotated
@@ -21,7 +21,13 @@ _EXAMPLES = {
 
 
 class RequestInfo(msgspec.Struct, frozen=True):
-    """Method and path of a request, what it does, and the fields of its query and body."""
+    """A summary of one REST endpoint.
+
+    Attributes:
+        request: The HTTP method and the path.
+        does: What the endpoint does, in one sentence.
+        fields: The names of its query and body fields, separated by commas.
+    """
 
     request: str
     does: str
@@ -29,7 +35,11 @@ class RequestInfo(msgspec.Struct, frozen=True):
 
 
 class ApiIndex(msgspec.Struct, frozen=True):
-    """`examples`: commands by purpose, in which `$api` stands for the address of this list."""
+    """An overview of the REST API.
+
+    `examples` maps a purpose to a shell command, in which `$api` stands for the URL of this
+    overview.
+    """
 
     about: str
     examples: Mapping[str, str]
@@ -38,7 +48,7 @@ class ApiIndex(msgspec.Struct, frozen=True):
 
 @rest("GET /api")
 def list_requests(server: Services) -> Annotated[bytes, ApiIndex]:
-    """List all requests, with examples."""
+    """List all endpoints of the REST API, with example commands."""
     about = (
         "$api is this address. A scenario is given by name (scenario), as text (text, or the "
         "body) or as a file (file). /openapi/openapi.json has all types."

@@ -1,4 +1,7 @@
-"""Commands that read runs at any tick up to the live one, explain what happened, and export it."""
+"""Commands that read the current or past state of a run, explain its events, and export it.
+
+The *live tick* is the number of ticks that a run has computed so far.
+"""
 
 from collections.abc import Iterator
 from typing import Annotated, Any
@@ -38,10 +41,10 @@ from ringscope.why.queries import (
     WhyProperty,
 )
 
-#: Messages in one answer, by default and at most.
+#: The default and the maximum number of messages in one response.
 DEFAULT_MESSAGES, MAX_MESSAGES = 5_000, 50_000
 
-#: Number of a peer or operation.
+#: The number of a peer or of an operation, counted from 1.
 Number = Annotated[int, Meta(ge=1, le=2**53)]
 LastTick = Annotated[TickNumber, Meta(description="the live tick if left out")] | None
 TicksPassed = (
@@ -55,13 +58,16 @@ KeyFilter = Annotated[str, Meta(max_length=1000, description="one of the keys it
 
 
 def _run(server: Services, session: Session, task: Task[bytes]) -> bytes:
-    """Return the result of a task about the past of a run, unless the client disconnects."""
+    """Return the only result of a query about a run, aborting it if the client disconnects."""
     [result] = session.run_query(task, server.caller.is_connected)
     return result
 
 
 def _ticks(session: Session, first: int, to: int | None) -> tuple[int, int]:
-    """Return the requested range of ticks, up to the live one; raises `ProblemError`."""
+    """Return the range `(first, to)`, with `to` limited to the ticks that have been computed.
+
+    Raises `ProblemError` if the range is reversed or starts in the future.
+    """
     if to is not None and first > to:
         raise invalid(f"`from` ({first}) must not be greater than `to` ({to})")
     if first > session.tick:
@@ -70,10 +76,10 @@ def _ticks(session: Session, first: int, to: int | None) -> tuple[int, int]:
 
 
 def _state(tick: int | None, after: int | None) -> int | None:
-    """Return the number of ticks after which a state is asked for; None: the live one.
+    """Return whichever of `tick` and `after` was given, or None for the current state.
 
-    `tick` here counts ticks that have passed, and in the page's URLs it names the last of them.
-    `after` is the same number in both.
+    Both count the ticks that have passed. `after` exists because it means the same in the
+    dashboard's URLs, where `tick` is the number of the last tick that has passed.
     """
     if tick is not None and after is not None:
         raise invalid("give either tick or after, not both")
@@ -87,7 +93,7 @@ def _state(tick: int | None, after: int | None) -> int | None:
 def read_snapshot(
     server: Services, run: RunId, tick: LastTick = None, after: TicksPassed = None
 ) -> Annotated[bytes, Snapshot]:
-    """Read the state at a tick."""
+    """Get the state of the cluster after a number of ticks, or its current state."""
     return server.runs.get_viewable(run).snapshot(_state(tick, after))
 
 
@@ -95,7 +101,7 @@ def read_snapshot(
 def read_hash(
     server: Services, run: RunId, tick: LastTick = None, after: TicksPassed = None
 ) -> StateHash:
-    """Read a hash of the state at a tick."""
+    """Get a hash of the cluster's state after a number of ticks, or of its current state."""
     session = server.runs.find(run)
     tick = _state(tick, after)
     tick = session.tick if tick is None else tick
@@ -104,7 +110,7 @@ def read_hash(
 
 @rest("GET /api/runs/<run>/history")
 def read_history(server: Services, run: RunId) -> History:
-    """Read the history: operations, marks, counts and properties."""
+    """Get the history of a run: operations, timeline marks, counts and property results."""
     return server.runs.get_viewable(run).history
 
 
@@ -116,7 +122,7 @@ def read_consistency(
     key: Annotated[str, Meta(max_length=1000, description="key to list first")] | None = None,
     after: TicksPassed = None,
 ) -> KeyHistories:
-    """Check per key whether its operations are linearizable, and in which order."""
+    """Check for each key whether its operations are linearizable, and if so in which order."""
     return _computed(server, run).consistency(_state(tick, after), key)
 
 
@@ -126,7 +132,7 @@ def read_plot(
     run: RunId,
     name: Annotated[str, Meta(description="traffic, members or copies")],
 ) -> dict[str, Any]:
-    """Read a plotly figure: `traffic`, `members` or `copies`."""
+    """Get a Plotly figure of a run: `traffic`, `members` or `copies`."""
     if name not in PLOTS:
         raise not_found(
             f"there is no plot {name[:64]!r}; there are {', '.join(PLOTS)}", "unknown-plot"
@@ -138,7 +144,7 @@ def read_plot(
 def read_grade(
     server: Services, run: RunId, tick: LastTick = None, after: TicksPassed = None
 ) -> RunGrade:
-    """Read the grade at a tick."""
+    """Get the grade of a run after a number of ticks, or its current grade."""
     return server.runs.grade(run, _state(tick, after))
 
 
@@ -209,7 +215,11 @@ def why(
     key: Annotated[str, Meta(max_length=1000, description="key whose copies are explained")]
     | None = None,
 ) -> Annotated[bytes, Explanation]:
-    """Explain a member list, an outcome, a message, a key, a fault, a check or a violation."""
+    """Explain why something happened in a run.
+
+    Give exactly one subject: a suspected, removed or listed peer (together with the observing peer
+    `by`), an operation, a message, a key, an incident, a grading check, or a violated property.
+    """
     asked_for = suspect, removed, operation, message, incident, check, violated, listed, key
     if sum(one is not None for one in asked_for) != 1:
         raise invalid(
@@ -251,12 +261,15 @@ def why(
 
 @rest("GET /api/runs/<run>/story", media="application/jsonl")
 def read_story(server: Services, run: RunId) -> Iterator[bytes]:
-    """Tell the whole run as a story: one `Lesson` per line, each better than the one before."""
+    """Get the whole run as a story, which is a sequence of scenes with captions.
+
+    Each line of the response is a `Lesson` in JSON, and is more complete than the previous line.
+    """
     return server.runs.get_viewable(run).story()
 
 
 def _computed(server: Services, run: str) -> Session:
-    """Return the session of a run; raises `ProblemError` for a replay, which has none."""
+    """Return the session of a run. Raises `ProblemError` if `run` is the replay of a log."""
     if is_replay(run):
         server.runs.get_viewable(run)
         raise conflict(
@@ -271,7 +284,11 @@ def _computed(server: Services, run: str) -> Session:
 
 
 def _file_end(session: Session, to: int | None) -> int:
-    """Return the tick at which a file ends. Ticks after the live one are computed for the file."""
+    """Return the tick at which an exported file ends.
+
+    If `to` is None, the file covers the whole run, including ticks that are not computed yet. Only
+    a broken run ends at its current tick.
+    """
     if to is not None:
         return min(to, session.tick)
     return session.tick if session.state == "broken" else session.inputs.ticks
@@ -279,7 +296,7 @@ def _file_end(session: Session, to: int | None) -> int:
 
 @rest("GET /api/runs/<run>/dbg.log", media="text/plain")
 def read_log(server: Services, run: RunId, to: FileEnd = None) -> Iterator[bytes]:
-    """Read the log in the course's format."""
+    """Download the run's `dbg.log`, in the course's format."""
     if is_replay(run):
         return server.log_gradings.text(run)
     session = server.runs.find(run)
@@ -293,7 +310,7 @@ def export(
     from_: TickNumber | None = None,
     to: FileEnd = None,
 ) -> Iterator[bytes]:
-    """Export the run in the format of another tool."""
+    """Export a run, or a range of its ticks, in the file format that the path names."""
     session = server.runs.find(run)
     if from_ is None and to is None:
         end = _file_end(session, None)
@@ -309,7 +326,7 @@ for _name, _format in FORMATS.items():
 
 @rest("GET /api/runs/<run>/run.conf", media="text/plain")
 def read_conf(server: Services, run: RunId) -> str:
-    """Read the whole run as a .conf."""
+    """Download a .conf file that reproduces the run, including its injected actions."""
     info = server.runs.info(run)
     if not info.conf:
         raise conflict(
@@ -321,20 +338,21 @@ def read_conf(server: Services, run: RunId) -> str:
 
 @rest("GET /api/runs/<run>/lesson.toml", media="text/plain")
 def read_lesson_file(server: Services, run: RunId) -> Iterator[bytes]:
-    """Read the story of the whole run as a lesson file, to be edited."""
+    """Download the run's story (scenes with captions) as an editable lesson file."""
     session = _computed(server, run)
     return session.run_query(tasks.write_lesson(session.inputs))
 
 
 @rest("GET /api/runs/<run>/run.html", media="text/html")
 def save_run(server: Services, run: RunId, to: FileEnd = None) -> bytes:
-    """Save the run as one HTML file."""
+    """Download the run as a single HTML file that works without a server."""
     session = server.runs.find(run)
     end = _file_end(session, to)
     try:
         check_size(session.inputs.peers, end)
     except ExportTooLargeError:
-        end = min(end, session.tick)  # this much may fit; the page says where it ends
+        # The ticks computed so far may still fit. The saved page shows where it ends.
+        end = min(end, session.tick)
     state: RunState = "finished" if end == session.inputs.ticks else "paused"
     task = tasks.save_page(replace(session.stored, tick=end, state=state))
     [page] = server.workers.results(task, small=True, wanted=server.caller.is_connected)

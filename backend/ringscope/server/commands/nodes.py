@@ -1,4 +1,7 @@
-"""Commands about users' nodes, and the files that they are served from.  None takes code."""
+"""Commands about users' nodes and the served files that define them.
+
+A *served* file is a local file that was passed to `ringscope serve`. No command accepts code.
+"""
 
 from contextlib import suppress
 from typing import Annotated
@@ -23,14 +26,17 @@ from ringscope.teaching.lessons.step_check import StepResult
 
 @rest("GET /api/files")
 def list_files(server: Services) -> ServedFileList:
-    """List the nodes and scenarios that were named to `ringscope serve`."""
+    """List the node and scenario files that were passed to `ringscope serve`."""
     server.files.refresh()
     return server.files.all()
 
 
 @event("follow", open_to="anyone")
 def follow_files(server: Services) -> ServedFileList:
-    """Send `files` whenever a served file is saved; the answer is their state now."""
+    """Subscribe to the event `files`, which is sent whenever a served file is saved.
+
+    The response is the current state of the files.
+    """
     client = server.caller.client
     server.files.listeners[client] = lambda files: server.sender.send(client, "files", files)
     return server.files.all()
@@ -38,7 +44,10 @@ def follow_files(server: Services) -> ServedFileList:
 
 @rest("POST /api/runs/<run>/renew")
 def renew(server: Services, run: RunId) -> RunInfo:
-    """Play a run anew with today's files, up to its tick; the same run if they are unchanged."""
+    """Repeat a run with the latest version of the served files, up to its current tick.
+
+    This creates a new run. If the files have not changed, the existing run is returned.
+    """
     old = server.runs.find(run).stored
     scenario = old.inputs.scenario
     text = server.files.renew(scenario)
@@ -47,7 +56,7 @@ def renew(server: Services, run: RunId) -> RunInfo:
     seed = None if old.inputs.seed == scenario.seed else old.inputs.seed
     inputs = server.library.run_inputs(text, scenario.name, seed)
     for action in old.inputs.actions:
-        with suppress(ProblemError):  # the scenario has changed, and has no place for it
+        with suppress(ProblemError):  # Skip actions that are not valid in the changed scenario.
             [again] = server.limits.parse_actions(inputs, action.text, action.tick)
             inputs = inputs.with_action(again)
     new = new_run(
@@ -57,14 +66,17 @@ def renew(server: Services, run: RunId) -> RunInfo:
 
 
 class Determinism(msgspec.Struct, frozen=True):
-    """`difference`: the first one between two plays, in a sentence; null: there is none."""
+    """The result of running the same node twice with the same seed.
+
+    `difference` describes the first sign of nondeterminism. It is null if none was found.
+    """
 
     difference: str | None
 
 
 @rest("GET /api/runs/<run>/determinism")
 def check_determinism(server: Services, run: RunId) -> Determinism:
-    """Play the beginning of a run twice, to find out whether its node has chance of its own."""
+    """Check that the node of a run is deterministic, by computing the run's beginning twice."""
     inputs = server.runs.find(run).inputs
     if (code := inputs.scenario.code) is None:
         return Determinism(None)
@@ -72,7 +84,7 @@ def check_determinism(server: Services, run: RunId) -> Determinism:
 
 
 class NodeScenario(msgspec.Struct, frozen=True):
-    """A scenario of the course as a `text` in which the peers run a node."""
+    """One of the course's scenarios, with its `text` changed so that the peers run a given node."""
 
     name: str
     text: str
@@ -83,7 +95,7 @@ def list_course_scenarios(
     server: Services,
     node: Annotated[str, Meta(max_length=64, description="its name, as in `NODE`")],
 ) -> list[NodeScenario]:
-    """List the course's scenarios that grade a node: MP1, MP2 or both."""
+    """List the course's scenarios that grade a node. They belong to MP1, to MP2 or to both."""
     server.files.refresh()
     try:
         tests = (one.scenario for one in server.files.name_of(find_node(node)).course_tests())
@@ -97,9 +109,10 @@ def read_standing(
     server: Services,
     node: Annotated[str, Meta(max_length=64, description="its name, as in `NODE`")],
 ) -> Standing:
-    """Grade a node by the course's scenarios, and name the one thing to mend next.
+    """Grade a node with the course's scenarios, and report the next thing to fix.
 
-    For C++, ask again while the `state` of its `confirmation` is "pending".
+    The points of C++ code are provisional until the course's own driver confirms them. Repeat the
+    request while `confirmation.state` is "pending".
     """
     server.files.refresh(may_build=False)
     return server.standings.of(node)
@@ -117,7 +130,7 @@ def check_exercise(
     name: Annotated[str, Meta(description="name of the exercise")],
     step: Annotated[int, Meta(ge=1, description="its number, from 1")],
 ) -> StepResult:
-    """Check the served node of an exercise against one of its steps."""
+    """Check whether the learner's node passes one step of an exercise."""
     if (exercise := exercises().get(name)) is None:
         known = ", ".join(exercises())
         raise not_found(f"there is no exercise {name[:64]!r}; there are {known}", "unknown-lesson")

@@ -1,4 +1,4 @@
-"""Commands that grade uploaded programs, where the operator allows that."""
+"""Commands that build, run and grade uploaded programs, if the server is configured to allow it."""
 
 from collections.abc import Iterator, Mapping
 from typing import Annotated, Any, Literal
@@ -26,7 +26,7 @@ StudentName = Annotated[str, Meta(min_length=1, max_length=100, description="who
 
 @rest("GET /api/grade-program")
 def may_grade_programs(server: Services) -> bool:
-    """Ask whether this server builds and runs programs."""
+    """Return whether this server accepts programs to build and grade."""
     return server.limits.grades_programs
 
 
@@ -50,7 +50,7 @@ def grade_programs(
     logs: CountsLogs | None = None,
     column: Column | None = None,
 ) -> ProgramGrading:
-    """Build, run and grade a submission or a class, as a job."""
+    """Start a job that builds, runs and grades one submission or those of a whole class."""
     jobs, caller = server.program_gradings, server.caller
     rules = ProgramRules(kind, runs, count, edition, student, language, logs, column)
     grading = jobs.start(file, rules, caller.owner)
@@ -78,7 +78,10 @@ def report_programs(
     logs: CountsLogs | None = None,
     column: Column | None = None,
 ) -> Iterator[bytes]:
-    """Grade programs, and answer in this format."""
+    """Grade programs, and return a report in the format that the path names.
+
+    The path `progress.jsonl` streams the state of the job instead, as one JSON object per line.
+    """
     rules = kind, runs, count, edition, student, None, language, logs, column
     job = grade_programs(server, file, *rules).job
     for state in server.program_gradings.progress(
@@ -92,13 +95,13 @@ def report_programs(
 
 @rest("GET /api/grade-program/<job>")
 def read_program_grading(server: Services, job: GradingId) -> ProgramGrading:
-    """Read the progress of a grading of programs, or its grades."""
+    """Get the progress of a job that grades programs, and the grades once it has finished."""
     return server.program_gradings.find(job)
 
 
 @reports("GET /api/grade-program/<job>", BOOK_REPORTS)
 def read_program_report(server: Services, job: GradingId, form: BookFormat) -> str:
-    """Read the grades of programs in this format."""
+    """Get the grades of programs as a report, in the format that the path names."""
     stored = server.program_gradings.book(job)
     report = book_report(stored, form)
     return "".join(server.workers.results(report, small=len(stored) < SMALL_REPORT))

@@ -1,4 +1,4 @@
-"""Commands that start, drive and watch runs."""
+"""Commands that start, control, branch and watch runs."""
 
 from typing import Annotated, Any, Literal
 
@@ -44,7 +44,7 @@ Label = Annotated[str, Meta(max_length=MAX_LABEL, description="what to call this
 
 @rest("GET /api/runs")
 def list_runs(server: Services) -> list[RunInfo]:
-    """List runs, newest first, without those of other guests."""
+    """List the runs, newest first. Runs that belong to other guests are left out."""
     return server.runs.all(server.caller.key)
 
 
@@ -69,11 +69,11 @@ def start(
     of_lesson: Annotated[bool, Meta(description="a lesson starts and labels it")] = False,
     membership: Membership = None,
 ) -> RunInfo:
-    """Start a run of a stored scenario, or of the text of a .conf."""
+    """Start a run of a stored scenario, or of a .conf given as text."""
     if (parent is None) != (forked_at is None):
         raise invalid("give both parent and forked_at, or neither")
     if run_id and text is not None and has_lost_line_ends(text):
-        text += "\n"  # a run that was shared stays what it is
+        text += "\n"  # A shared run must still open, so bypass the check for lost line ends.
     conf = choose_scenario(server, scenario, text, name, node, membership)
     inputs = server.library.run_inputs(conf.text, conf.name, seed, run_id)
     run = new_run(inputs, tick, speed, parent, forked_at, label, server.caller.owner, of_lesson)
@@ -82,7 +82,7 @@ def start(
 
 @rest("GET /api/runs/<run>")
 def read_run(server: Services, run: RunId) -> RunInfo:
-    """Read a run."""
+    """Get the settings and the progress of a run."""
     return server.runs.info(run)
 
 
@@ -92,7 +92,7 @@ def relabel(
     run: RunId,
     label: Annotated[str, Meta(max_length=MAX_LABEL, description="empty: none")],
 ) -> RunInfo:
-    """Label a run."""
+    """Change the label of a run."""
     return server.runs.relabel(run, label)
 
 
@@ -125,7 +125,7 @@ def resume(server: Services, run: RunId) -> RunInfo:
 def step(
     server: Services, run: RunId, ticks: Annotated[int, Meta(ge=1, le=MAX_STEP)] = 1
 ) -> RunInfo:
-    """Advance a run and pause it."""
+    """Advance a run by a number of ticks, and leave it paused."""
     session = server.runs.find(run)
     server.runs.step(session, ticks)
     return session.info()
@@ -133,7 +133,7 @@ def step(
 
 @rest("POST /api/runs/<run>/speed", open_to="owner")
 def set_speed(server: Services, run: RunId, speed: Speed) -> RunInfo:
-    """Set the speed of a run."""
+    """Set the speed of a run in ticks per second, where 0 means as fast as possible."""
     session = server.runs.find(run)
     session.set_speed(speed)
     return session.info()
@@ -146,7 +146,10 @@ def control(
     command: Literal["pause", "resume", "step", "speed"],
     value: float | None = None,
 ) -> RunInfo:
-    """Control a run. `value`: ticks per second for `speed`, number of ticks for `step`."""
+    """Pause, resume or step a run, or set its speed.
+
+    `value` is the number of ticks for `step`, and the ticks per second for `speed`.
+    """
     if command == "pause":
         return pause(server, run)
     if command == "resume":
@@ -167,7 +170,10 @@ def _whole(value: float) -> int:
 @event("act", open_to="owner")
 @rest("POST /api/runs/<run>/actions", open_to="owner")
 def act(server: Services, run: RunId, line: ActionLines) -> RunInfo:
-    """Inject an action into the next tick of a run; of several, all or none."""
+    """Inject one or more actions, such as `FAIL 3`, into the next tick of a run.
+
+    If any action is invalid, none is injected.
+    """
     session = server.runs.find(run)
     server.runs.act(session, line)
     return session.info()
@@ -176,7 +182,7 @@ def act(server: Services, run: RunId, line: ActionLines) -> RunInfo:
 @event("undo", open_to="owner")
 @rest("POST /api/runs/<run>/undo", open_to="owner")
 def undo(server: Services, run: RunId) -> RunInfo:
-    """Undo the last injected action; 409 if none is pending."""
+    """Undo the last injected action. Fails with 409 if no action is waiting to take effect."""
     session = server.runs.find(run)
     session.undo()
     return session.info()
@@ -194,14 +200,17 @@ def branch(
     label: Label = "",
     ticks: Annotated[int, Meta(ge=0, description="its least length, to go on past the end")] = 0,
 ) -> RunInfo:
-    """Start a run that equals another one up to `tick`, and then gets another action."""
+    """Create a paused run that shares its first `tick` ticks with an existing run.
+
+    If `line` is given, these actions are injected into the new run at that tick.
+    """
     caller = server.caller
     return server.runs.branch(run, tick, line, label, caller.address, caller.owner, ticks).info()
 
 
 @rest("GET /api/runs/<run>/family")
 def list_family(server: Services, run: RunId) -> list[RunInfo]:
-    """List a run with its parents and branches, oldest first."""
+    """List all runs that are related to a run by branching, including itself, oldest first."""
     return server.runs.family(run, server.caller.key)
 
 
@@ -211,7 +220,7 @@ def compare(
     run: RunId,
     other: Annotated[str, Meta(description="id of the run that it is compared with")],
 ) -> Comparison:
-    """Compare two runs."""
+    """Compare two runs, up to the last tick that both have reached."""
     runs = server.runs.find(run), server.runs.find(other)
     return server.comparer.compare(*runs, server.caller.is_connected)
 
@@ -223,7 +232,10 @@ def compare_without(
     since: Annotated[TickNumber, Meta(description="first tick without its injected actions")],
     tick: Annotated[TickNumber, Meta(description="the live tick if left out")] | None = None,
 ) -> Comparison:
-    """Compare a run (b) with the same run without its latest injected actions (a)."""
+    """Show the effect of the actions that were injected in tick `since` or later.
+
+    In the comparison, `a` is the run without these actions, and `b` is the actual run.
+    """
     session = server.runs.find(run)
     until = session.tick if tick is None else tick
     return server.comparer.without_actions(session, since, until, server.caller.is_connected)
@@ -239,7 +251,7 @@ def preview(
     node: NodeName = None,
     membership: Membership = None,
 ) -> Annotated[bytes, Frame]:
-    """Read the state and the history of a scenario at a tick, without starting a run."""
+    """Get the state and history of a scenario after `tick` ticks, without storing a run."""
     conf = choose_scenario(server, scenario, text, name, node, membership)
     inputs = server.library.run_inputs(conf.text, conf.name)
     check_code(inputs.scenario, server.caller.trusted)
@@ -257,9 +269,10 @@ def preview(
 
 @event("watch", open_to="anyone")
 def watch(server: Services, run: str) -> Annotated[bytes, Frame]:
-    """Send the frames of `run` from now on; the answer is the first one."""
+    """Subscribe to the frames of `run`. The response is the first frame, which is complete."""
     _check_reads(server)
-    server.runs.get_viewable(run)  # may restore it, which takes time
+    # This may have to compute the run again, and the client may disconnect in the meantime.
+    server.runs.get_viewable(run)
     if not server.caller.is_connected():
         raise conflict("the client has disconnected", "disconnected")
     if len(server.broadcast.runs_watched_by(server.caller.client) | {run}) > server.limits.watched:
@@ -269,14 +282,14 @@ def watch(server: Services, run: str) -> Annotated[bytes, Frame]:
 
 @event("unwatch", open_to="anyone")
 def unwatch(server: Services, run: str) -> Done:
-    """Stop sending the frames of `run`."""
+    """Unsubscribe from the frames of `run`."""
     server.broadcast.unwatch(server.caller.client, run)
     return Done()
 
 
 @event("seek", open_to="anyone")
 def seek(server: Services, run: str, tick: int) -> Frame:
-    """Read the state of `run` after `tick` ticks, as a frame."""
+    """Get the state of `run` after `tick` ticks, as a frame without history."""
     _check_reads(server)
     found = server.runs.get_viewable(run)
     snapshot: Any = msgspec.Raw(found.snapshot(tick))
@@ -284,6 +297,6 @@ def seek(server: Services, run: str, tick: int) -> Frame:
 
 
 def _check_reads(server: Services) -> None:
-    """Raise `ProblemError` if the client has not read earlier frames."""
+    """Raise `ProblemError` if the client has too many unread messages."""
     if server.broadcast.is_late(server.caller.client):
         raise too_many("read what was sent before, then ask again")

@@ -1,6 +1,6 @@
-"""The ways to give a command its scenario, the same for all: by name, as a text, or as a file.
+"""Resolve the scenario of a command, which a client can give by name, as text, or as a file.
 
-`uploads` turns a file into a `text` and a `name`.
+A file has already been converted to the arguments `text` and `name` by the module `uploads`.
 """
 
 import re
@@ -23,7 +23,7 @@ from ringscope.simulation.run_name import RunName
 StoredName = Annotated[str, Meta(description="name of a shipped or uploaded scenario")] | None
 ConfText = Annotated[str, Meta(description="text of a .conf, instead of a stored one")] | None
 ConfName = Annotated[str, Meta(max_length=70, description="what to call the scenario")] | None
-#: An empty text often comes from an unset variable, so it must not select a default.
+#: An empty string often comes from an unset shell variable, so it must not select a default.
 NotEmpty = Annotated[str, Meta(min_length=1)]
 NodeName = (
     Annotated[NotEmpty, Meta(max_length=64, description="served node that the peers run")] | None
@@ -51,7 +51,18 @@ def choose_scenario(
     membership: str | None = None,
     default_name: str = "unnamed",
 ) -> Conf:
-    """Return the stored `scenario` or the `text`, not yet checked; raises `ProblemError`."""
+    """Return the name and text of the scenario that a request selects.
+
+    The caller must still validate the result. Raises `ProblemError` if no scenario can be selected.
+
+    Args:
+        scenario: The name of a stored scenario. Exactly one of `scenario` and `text` must be given.
+        text: The text of a `.conf`, or a recording of a run.
+        name: A name for the result. A recording keeps its own name.
+        node: A served node that the peers should run.
+        membership: A built-in membership protocol that the peers should use.
+        default_name: The name for a `text` if `name` is None.
+    """
     if (scenario is None) == (text is None):
         raise invalid(
             "give either scenario (the name of a stored one), or text (a .conf), or a file as in "
@@ -79,17 +90,20 @@ def choose_scenario(
 
 
 def served_run(server: Services, node: str, membership: str | None) -> RunName:
-    """Return the run of a served node's own scenario; raises `ScenarioError` if there is none."""
+    """Return the `RunName` that runs a served node in its default scenario.
+
+    Raises `ScenarioError` if the node does not exist.
+    """
     server.files.refresh()
     offered = server.files.name_of(find_node(node))
     return replace(offered, membership=membership or offered.membership)
 
 
 def has_lost_line_ends(text: str) -> bool:
-    """Return whether `text` is several lines run together.
+    """Return whether `text` looks like a scenario whose line breaks were removed.
 
-    The parser reads settings without anything between them, as the course's does, so that a
-    comment would swallow the rest of such a text without an error.
+    `curl -d` does this. Like the course's parser, ours accepts settings without separators. A
+    comment would therefore hide the rest of the text without causing an error.
     """
     if "\n" in text or "\r" in text:
         return False

@@ -1,4 +1,4 @@
-"""Commands about scenarios, the words of a `.conf`, faults and lessons, and the server's health."""
+"""Commands for scenarios, lessons, the reference of `.conf` keywords, and health checks."""
 
 from contextlib import suppress
 from typing import Annotated, Any
@@ -49,7 +49,10 @@ LessonName = Annotated[str, Meta(max_length=64, description="what to call it")]
 
 
 class Health(msgspec.Struct, frozen=True):
-    """`status`: "ok", or why nothing can be stored, such as "the disk is full"."""
+    """The health and version of the server.
+
+    `status` is "ok", or the reason why nothing can be stored, such as "the disk is full".
+    """
 
     status: str
     version: str
@@ -63,14 +66,14 @@ def read_health(server: Services) -> Health:
 
 @rest("GET /healthz")
 def probe_health(server: Services) -> Health:
-    """Check the health of the server, at the usual address of probes."""
+    """Check the health of the server, at the path that monitoring tools usually probe."""
     return read_health(server)
 
 
 @rest("GET /api/scenarios")
 def list_scenarios(server: Services) -> list[ScenarioInfo]:
     """List scenarios."""
-    server.workers.prepare()  # the client is likely to start one next
+    server.workers.prepare()  # The client will probably start a run next.
     return server.library.all()
 
 
@@ -84,7 +87,7 @@ def read_scenario(server: Services, name: ScenarioName) -> ScenarioInfo:
 def keep_scenario(
     server: Services, name: ConfName = None, text: ConfText = None, scenario: StoredName = None
 ) -> ScenarioInfo:
-    """Upload a .conf, under the name of its file or a given one."""
+    """Upload a .conf and store it, under its file name unless `name` is given."""
     if name is None and text is not None:
         raise bad_request("name: it is missing; a text needs one, as in ?name=mine")
     conf = choose_scenario(server, scenario, text, name)
@@ -109,7 +112,7 @@ def delete_scenario(server: Services, name: ScenarioName) -> None:
 def check_conf(
     server: Services, text: ConfText = None, name: ConfName = None, scenario: StoredName = None
 ) -> CheckedConf:
-    """Find the errors in a .conf."""
+    """Validate a .conf, and return either its errors or a summary of the run that it describes."""
     if text is not None and has_lost_line_ends(text):
         return CheckedConf([ConfProblem(1, STRIPPED)])
     conf = choose_scenario(server, scenario, text, name)
@@ -118,7 +121,10 @@ def check_conf(
 
 @rest("POST /api/recognize", upload=ANY_FILE, open_to="guests")
 def recognize_file(server: Services, file: Any) -> RecognizedFile:
-    """Tell what a file is, and decode it; nothing is stored."""
+    """Detect whether a file is a scenario, a lesson, a log or something else, and decode it.
+
+    Nothing is stored.
+    """
     given, data = file
     kind, name = kind_of(data, given), clean_name(given)
     if kind in ("log", "archive"):
@@ -130,7 +136,7 @@ def recognize_file(server: Services, file: Any) -> RecognizedFile:
     text, notes = unwrap(decoded.text)
     saved = as_saved(text)
     if kind == "scenario":
-        with suppress(ProblemError):  # starting it names the mistakes
+        with suppress(ProblemError):  # Errors are reported later, when the scenario is started.
             notes += server.library.check(saved.text, name).notes
     renamed = renaming_notes(given) if kind in ("scenario", "lesson") else ()
     return RecognizedFile(kind, name, saved.text, (*renamed, *decoded.notes, *notes, *saved.notes))
@@ -138,7 +144,7 @@ def recognize_file(server: Services, file: Any) -> RecognizedFile:
 
 @rest("GET /api/words")
 def list_words(server: Services) -> list[ConfWord]:
-    """Explain the words of a .conf."""
+    """List the keywords that a .conf can contain, each with an explanation."""
     return conf_words()
 
 
@@ -158,9 +164,10 @@ def list_lessons(server: Services) -> list[LessonInfo]:
 def read_lesson(
     server: Services, name: Annotated[str, Meta(description="name of the lesson, without .toml")]
 ) -> Annotated[Lesson | bytes, Lesson]:
-    """Read a lesson; what it leaves to the simulator has been computed."""
+    """Get a shipped or shared lesson, with the values that depend on its simulation filled in."""
     if name not in lesson_files():
-        if shared := server.storage.lessons.find(name):  # who stored it had the token
+        # A shared lesson is trusted, because storing it required the token.
+        if shared := server.storage.lessons.find(name):
             return server.lessons.play(
                 *shared, server.caller._replace(trusted=True), is_stored=True
             )
@@ -176,7 +183,7 @@ def read_lesson(
 def play_lesson(
     server: Services, text: LessonText, name: LessonName = "lesson"
 ) -> Annotated[bytes, Lesson]:
-    """Compute a lesson from its file, without storing it."""
+    """Run the scenario of a lesson file and return the finished lesson, without storing it."""
     return server.lessons.play(text, name, server.caller)
 
 
@@ -189,10 +196,13 @@ def edit_lesson(
         Meta(description="its text or its values; default: the server's lesson of that name"),
     ] = None,
 ) -> EditedLesson:
-    """Check a lesson by its run, and return it with its file as text and as values."""
+    """Validate a lesson for the editor, by running its scenario.
+
+    The response contains the finished lesson, and its source both as text and as structured values.
+    """
     is_stored = file is None
     if file is None:
-        read_lesson(server, name)  # raises if there is none, or if it cannot be read
+        read_lesson(server, name)  # This raises if the lesson is missing or invalid.
         shared = server.storage.lessons.find(name)
         file, name = shared or (read_file(lesson_files()[name], MAX_FILE).text, name)
     text = file if isinstance(file, str) else format_source(file)

@@ -1,12 +1,14 @@
-"""The table of commands: functions that clients can call over REST and Socket.IO.
+"""Register functions as commands that clients can call over REST and Socket.IO.
+
+To add a command, decorate a function:
 
     @rest("POST /api/runs/<run>/step")
     def step(server: Services, run: RunId, ticks: Ticks = 1) -> RunInfo:
         "Advance a run and pause it."
 
-Everything else follows from this declaration: the routes (`web.rest`), the events
-(`web.socket_api`), how arguments are parsed and checked, the OpenAPI document (`web.openapi`) with
-the docstring as description, and the types of the page (`web.typescript`).
+Everything else is generated from this declaration: the route (`web.rest`) or event handler
+(`web.socket_api`), the validation of arguments, the OpenAPI document (`web.openapi`), and the
+TypeScript types (`web.typescript`). The docstring becomes the description in OpenAPI.
 """
 
 from collections.abc import Callable, Iterator, Mapping
@@ -25,22 +27,22 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 
 class Command(NamedTuple):
-    """A function that clients can call. `open_to`: who may without the server's token."""
+    """A function that clients can call. `open_to` says who may call it without the token."""
 
     function: Callable[..., Any]
     open_to: OpenTo
 
     @property
     def arguments(self) -> type[msgspec.Struct]:
-        """The type of its arguments."""
+        """The struct type that has a field for each argument that a client can pass."""
         return arguments_of(self.function)
 
     @property
     def return_type(self) -> Any:
-        """The type of the answer.
+        """The type of the response, as clients see it.
 
-        A function that returns encoded JSON is annotated with `Annotated[bytes, Type]`. An answer
-        in pieces is text.
+        This is `T` for a function that returns encoded JSON and is annotated with `Annotated[bytes,
+        T]`. It is `str` for a function that returns a plain `Iterator`.
         """
         annotated = return_type_of(self.function)
         if get_origin(annotated) is Iterator:
@@ -49,7 +51,7 @@ class Command(NamedTuple):
 
 
 class Route(NamedTuple):
-    """A method and path of REST, and its command; see `rest` for the fields."""
+    """A REST endpoint and the command that handles it. The fields are described in `rest`."""
 
     command: Command
     method: str
@@ -63,19 +65,19 @@ class Route(NamedTuple):
 
     @property
     def in_path(self) -> set[str]:
-        """The arguments in the path."""
+        """The names of the arguments that are read from the URL path."""
         return {part[1:-1] for part in self.path.split("/") if part.startswith("<")}
 
     @property
     def in_query(self) -> set[str]:
-        """The arguments in the query."""
+        """The names of the arguments that may be given in the query string."""
         if self.upload is not None:
             return self._others if self.upload.query is None else set(self.upload.query)
         return self._others if self.method == "GET" else set()
 
     @property
     def in_body(self) -> set[str]:
-        """The arguments in the JSON body."""
+        """The names of the arguments in the JSON body. It is empty for routes with an upload."""
         takes = self.upload is None and self.method in ("POST", "PATCH")
         return self._others if takes else set()
 
@@ -100,15 +102,18 @@ def rest(
     open_to: OpenTo = "nobody",
     idles: bool = False,
 ) -> Callable[[F], F]:
-    """Make a function a command of REST. address: method and path, with arguments in <>.
+    """Return a decorator that registers a function as a REST command.
 
-    status: of a successful answer; 202 becomes 200 once the job has ended.
-    location: path of what the command created, with fields of the answer in {}.
-    media: type of an answer that is not JSON.
-    upload: how arguments are read from files.
-    given: arguments that follow from the path.
-    open_to: who may call it without the token; a GET is open to anyone.
-    idles: it waits without working, so it does not count among the commands of a client.
+    Args:
+        address: The method and the path, with arguments in angle brackets: "GET /api/runs/<run>".
+        status: The HTTP status on success. 202 is replaced by 200 if the job has already ended.
+        location: The path of the created resource, with fields of the response in braces.
+        media: The media type of the response.
+        upload: How to read arguments from uploaded files.
+        given: Fixed argument values for this route, such as the format of a report.
+        open_to: Who may call the command without the token. A GET is always open to anyone.
+        idles: Whether the command mostly waits, as in long polling. It then does not count towards
+            the client's limit of unanswered commands.
     """
     method, path = address.split()
 
@@ -123,9 +128,9 @@ def rest(
 
 
 def event(name: str, *, open_to: OpenTo = "nobody") -> Callable[[F], F]:
-    """Make a function a command of Socket.IO, for events called `name`.
+    """Return a decorator that registers a function as the handler of a Socket.IO event.
 
-    open_to: who may call it without the token.
+    `open_to` says who may send the event without the token.
     """
 
     def register(function: F) -> F:
@@ -136,7 +141,10 @@ def event(name: str, *, open_to: OpenTo = "nobody") -> Callable[[F], F]:
 
 
 def execute(command: Command, arguments: msgspec.Struct, server: Services, caller: Caller) -> Any:
-    """Call a command for `caller`; raises `ProblemError` if it needs the token."""
+    """Check that `caller` may call the command, then call it and return its result.
+
+    Raises `ProblemError` if the caller is not authorised.
+    """
     caller.check(command.open_to)
     if command.open_to == "owner" and not caller.trusted:
         _check_owner(arguments, server, caller)
@@ -144,11 +152,12 @@ def execute(command: Command, arguments: msgspec.Struct, server: Services, calle
 
 
 def _check_owner(arguments: Any, server: Services, caller: Caller) -> None:
-    """Raise `ProblemError` if the argument `run` or `grading` names what belongs to another."""
+    """Raise `ProblemError` if the run or grading in `arguments` belongs to someone else."""
     if hasattr(arguments, "run"):
         run = server.storage.run(arguments.run)
         owner = run.owner if run else None
     else:
         owner = server.storage.logs.owner(arguments.grading)
-    if owner not in (None, caller.key):  # the command itself says that something does not exist
+    # If the object does not exist, the owner is None, and the command reports the error.
+    if owner not in (None, caller.key):
         raise unauthorized("this belongs to someone else, so a change needs the token", "not-yours")

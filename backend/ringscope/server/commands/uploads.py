@@ -1,4 +1,4 @@
-"""Reads uploads: scenarios, as files, plain text or JSON; logs; and programs."""
+"""Convert uploaded scenarios, logs and programs into the arguments of commands."""
 
 import re
 from collections.abc import Callable, Mapping
@@ -20,7 +20,7 @@ from ringscope.testcases import is_node_name
 
 
 def _number(text: str) -> float:
-    """Return a JSON number with a point or exponent; an int if it is whole, such as 1e3."""
+    """Parse a JSON float, and return an int if it is a whole number such as 1e3."""
     number = float(text)
     return int(number) if number.is_integer() else number
 
@@ -30,11 +30,17 @@ _json = msgspec.json.Decoder(float_hook=_number)
 
 
 class Upload(NamedTuple):
-    """How `read` gets the arguments of a command from a request that may have files.
+    """Describes how a command's arguments are read from a request that may contain files.
 
-    `query`: arguments that may be in the query instead; None: all, and in a form, too. `media`:
-    accepted types of the body. A form has files in the field `files` (one, or several if `many`),
-    and texts in the fields `texts`. `optional`: further fields with files.
+    Attributes:
+        read: Extracts the arguments from the request body.
+        query: The arguments that may be given in the query string. None allows all arguments, both
+            in the query string and as form fields.
+        media: The accepted media types of the body.
+        files: The name of the form field that holds the main files.
+        many: Whether that field may hold more than one file.
+        texts: The names of the form fields that hold text.
+        optional: The names of additional form fields that may hold files.
     """
 
     read: Callable[[Request, ServerLimits], dict[str, Any]]
@@ -47,14 +53,14 @@ class Upload(NamedTuple):
 
 
 class Conf(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A scenario in a JSON body."""
+    """The name of a scenario and the text of its .conf file."""
 
     name: str
     text: str
 
 
 def content(request: Request) -> bytes:
-    """Return the body; raises RequestEntityTooLarge if it is longer than the limit."""
+    """Return the request body. Raises `RequestEntityTooLarge` if it exceeds the size limit."""
     read = request.get_data()
     if request.content_length is None and request.environ["wsgi.input"].read(1):
         raise RequestEntityTooLarge
@@ -62,7 +68,7 @@ def content(request: Request) -> bytes:
 
 
 def json_body(request: Request) -> dict[str, Any]:
-    """Return the fields of a JSON body; raises `ProblemError` if it is not an object."""
+    """Parse the request body as a JSON object. Raises `ProblemError` if it is not one."""
     if request.mimetype != "application/json":
         raise _unsupported("Send JSON, as Content-Type: application/json.")
     try:
@@ -75,7 +81,7 @@ def json_body(request: Request) -> dict[str, Any]:
 
 
 def _decoded(data: bytes, parameters: Mapping[str, str], name: str = "the body") -> str:
-    """Return the text of a body or file; the answer gets a header for what was assumed."""
+    """Decode a body or file, and report any guess, such as its encoding, in a response header."""
     text, notes = decode(data, parameters.get("charset"))
     for note in notes:
         add_note(f"{name} {note}")
@@ -89,7 +95,11 @@ def _unsupported(detail: str) -> ProblemError:
 def _form(
     request: Request, files: str, *texts: str, optional: tuple[str, ...] = ()
 ) -> list[FileStorage]:
-    """Return the `files` of a form; raises `ProblemError` for a field that is not named here."""
+    """Return the uploaded files in the form field named `files`.
+
+    `texts` and `optional` name the other text fields and file fields that are allowed. Raises
+    `ProblemError` for any other field, or if there is no file or only Python code.
+    """
     for field in files, *optional:
         if field in request.form:
             raise bad_request(
@@ -125,20 +135,29 @@ def _text(data: bytes, parameters: Mapping[str, str], name: str = "the body") ->
 
 
 def renaming_notes(file_name: str) -> tuple[str, ...]:
-    """Return a note if the scenario or lesson in a file cannot have the file's name."""
+    """Return a note with the new name if `file_name` is not valid as a scenario or lesson name.
+
+    The result is empty if the name can be kept.
+    """
     if (name := clean_name(file_name)) == file_stem(file_name):
         return ()
     return (f"was renamed to {name!r}, because {NAME_RULE}",)
 
 
 def notes_on_chosen_name() -> tuple[str, ...]:
-    """Return the `renaming_notes` of the file that has named the scenario of this request."""
+    """Return a note if the current request's scenario had to be named differently from its file.
+
+    The result is empty otherwise.
+    """
     notes: tuple[str, ...] = g.get("renaming_notes", ())
     return notes
 
 
 def _conf(file: FileStorage, *, is_named: bool) -> dict[str, str]:
-    """Return the text of a file, and its name unless the request `is_named` by an argument."""
+    """Return the command arguments `text` and `name` for an uploaded scenario file.
+
+    `name` is left out if `is_named` is true, which means that the request already gives a name.
+    """
     name = clean_name(file.filename or "")
     text = _text(file.read(), file.mimetype_params, f"{name}.conf")
     if is_named:
@@ -150,12 +169,12 @@ def _conf(file: FileStorage, *, is_named: bool) -> dict[str, str]:
 
 
 def text_fields(request: Request) -> MultiDict[str, str]:
-    """Return the fields of a form that are no files.
+    """Return the text fields of the request's form, or no fields if the body is not a real form.
 
-    `curl -d` and `--data-binary` call any body a form, also the text of a scenario.
+    `curl -d` and `--data-binary` label any body as a form, even the text of a scenario.
     """
     if request.mimetype == _URL_ENCODED:
-        content(request)  # keeps the body, which the form would use up
+        content(request)  # Cache the body, because parsing the form would consume it.
         if not _is_form(request):
             return MultiDict()
     return request.form
@@ -166,7 +185,10 @@ def _is_form(request: Request) -> bool:
 
 
 def _confs(request: Request, _: ServerLimits) -> dict[str, Any]:
-    """Read scenarios: files, or one as the body. JSON may have all other arguments, too."""
+    """Return the command arguments for the scenarios in a request.
+
+    Scenarios may be files in a form, or the body itself. A JSON body may contain any arguments.
+    """
     if request.mimetype == MULTIPART:
         if not request.files:
             return {} if request.form else _without_body(request)
@@ -195,10 +217,11 @@ def _confs(request: Request, _: ServerLimits) -> dict[str, Any]:
 
 
 def _without_body(request: Request) -> dict[str, Any]:
-    """Return no arguments; raises `ProblemError` if the empty body was meant to be the scenario.
+    """Return the empty arguments of a request that has no body.
 
-    Clients announce a text or a form only if they were given one, such as an empty file. Many of
-    them announce JSON in every request.
+    Raises `ProblemError` if the body was probably meant to be the scenario, as with an empty file.
+    We assume this if the Content-Type is set. JSON is an exception, because many clients set that
+    type on every request.
     """
     is_chosen = not request.args.keys().isdisjoint(("scenario", "scenarios", "text"))
     if request.mimetype not in ("", "application/json") and not is_chosen:
@@ -210,7 +233,7 @@ def _without_body(request: Request) -> dict[str, Any]:
 
 
 def _one_conf(request: Request, limits: ServerLimits) -> dict[str, Any]:
-    """Read one scenario, as `_confs` does."""
+    """Return the command arguments for one scenario. Raises `ProblemError` for several files."""
     is_form = request.mimetype == MULTIPART
     if is_form and (files := len(request.files.getlist("file"))) > 1:
         raise bad_request(f"expected one .conf, found {files}")
@@ -237,12 +260,12 @@ ANY_FILE = Upload(_any_file, (), ("multipart/form-data",), many=False)
 # --- logs ----------------------------------------------------------------------------------------
 
 
-#: The fields for the tables of staff.
+#: The form fields in which staff can upload the class roster and grade corrections.
 _TABLES = "roster", "corrections"
 
 
 def _logs(request: Request, limits: ServerLimits) -> dict[str, Any]:
-    """Read logs or zips of them, the name of their scenario, and the rubric."""
+    """Return the command arguments from a form that contains logs or zip archives of logs."""
     request.max_content_length = limits.log_upload
     request.max_form_parts = limits.log_files + 4
     if request.mimetype != "multipart/form-data":
@@ -278,7 +301,10 @@ LOGS = Upload(
 
 
 def _programs(request: Request, limits: ServerLimits) -> dict[str, Any]:
-    """Read submissions, a skeleton, the staff's MP1, tests and a roster."""
+    """Return the command arguments from a form with submissions and supporting files.
+
+    Raises `ProblemError` if this server does not grade programs.
+    """
     if not limits.grades_programs:
         raise invalid(
             "this server builds no programs; run `ringscope grade-program FOLDER` on your own "

@@ -1,8 +1,8 @@
 """The protocol between the server and its worker processes.
 
-The server sends `LIMITS` once, then one `TASK` at a time. The worker replies with any number of
-`RESULT`, then `END`, or `PROBLEM` if there are no more results. Contents are MessagePack, but for
-results that are bytes.
+The server sends `LIMITS` once, and then one `TASK` at a time. The worker replies with any number of
+`RESULT` messages, followed by `END` on success or `PROBLEM` on failure. Payloads are MessagePack,
+except that a result of type `bytes` is sent unchanged.
 """
 
 import socket
@@ -19,7 +19,7 @@ from ringscope.server.jobs.task import Task
 T = TypeVar("T")
 
 LIMITS, TASK, RESULT, END, PROBLEM = b"#", b"?", b"+", b".", b"!"
-#: Bytes before the content of a message: its type and its length.
+#: The size of a message header: one byte for the type, and the rest for the payload length.
 _HEADER_BYTES = 9
 #: Seconds between two calls of `waiting` while no message arrives.
 _POLL_SECONDS = 0.5
@@ -28,9 +28,9 @@ encode = msgspec.msgpack.Encoder().encode
 
 
 class Channel:
-    """Typed messages over the stream socket `connection`.
+    """Sends and receives messages, each with a type and a payload, over a stream socket.
 
-    When the other end has closed it, `receive` raises EOFError and `send` OSError.
+    After the other end has closed the socket, `receive` raises `EOFError` and `send` `OSError`.
     """
 
     def __init__(self, connection: socket.socket) -> None:
@@ -44,7 +44,10 @@ class Channel:
             self._socket.sendall(content)
 
     def receive(self, waiting: Callable[[], object] | None = None) -> tuple[bytes, bytearray]:
-        """Return type and content of the next message; calls `waiting` twice a second till then."""
+        """Block until the next message arrives, and return its type and payload.
+
+        While no data arrives, `waiting` is called twice a second. It may raise to abort the wait.
+        """
         self._socket.settimeout(None if waiting is None else _POLL_SECONDS)
         header = self._receive_exactly(_HEADER_BYTES, waiting)
         length = int.from_bytes(header[1:], "big")
@@ -71,35 +74,35 @@ class Channel:
 
 
 def encode_limits(seconds: int, memory: int) -> bytes:
-    """Return the limits of a process: processor time and bytes of memory; 0: unlimited."""
+    """Encode a worker's limits: processor time in seconds and memory in bytes (0 is unlimited)."""
     return encode((seconds, memory))
 
 
 def decode_limits(content: bytes | bytearray) -> tuple[int, int]:
-    """Return processor time in seconds and bytes of memory; 0: unlimited."""
+    """Decode a worker's limits: processor time in seconds and memory in bytes (0 is unlimited)."""
     return msgspec.msgpack.decode(content, type=tuple[int, int])
 
 
 def encode_task(task: Task[Any]) -> bytes:
-    """Return a task as bytes: the name of its function, and its arguments."""
+    """Encode a task as the qualified name of its function and its arguments."""
     function = task.function
     return encode((f"{function.__module__}:{function.__qualname__}", task.arguments))
 
 
 def decode_task(content: bytes | bytearray) -> Task[Any]:
-    """Return the task that `encode_task` encoded, without its kind."""
+    """Decode a task that was encoded by `encode_task`. Its `kind` is not sent, and is empty."""
     name, arguments = msgspec.msgpack.decode(content, type=tuple[str, msgspec.Raw])
     function = resolve_name(name).__wrapped__
     return Task(function, msgspec.msgpack.decode(arguments, type=arguments_of(function)), "")
 
 
 def encode_result(result: object) -> bytes:
-    """Return a result of a task as bytes."""
+    """Encode one result of a task as MessagePack. Bytes are returned unchanged."""
     return result if isinstance(result, bytes) else encode(result)
 
 
 def decode_result(task: Task[T], content: bytearray) -> T:
-    """Return a result of `task`."""
+    """Decode one result of `task`, using the return annotation of the task's function."""
     result: T = _decoder(task.function)(content)
     return result
 

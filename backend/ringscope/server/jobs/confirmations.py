@@ -1,4 +1,8 @@
-"""Confirm the live points of served C++ in the background, with the course's own driver."""
+"""Confirm the points of a served C++ solution in the background, with the course's own driver.
+
+A solution is first graded with Ringscope's driver, which gives provisional *live* points. A
+*confirmation* repeats the grading with the course's driver. A `Standing` is the current grade.
+"""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -22,21 +26,35 @@ _REPLACED = "Not confirmed with the course's driver: a newer version has been sa
 def confirm_node(
     context: TaskContext, node: str, membership: str | None, folder: str, live: Standing
 ) -> Iterator[Standing]:
-    """Yield the standing of the `node`, named with its digest, after each step."""
+    """Grade a C++ solution with the course's driver, and yield its updated grade after each step.
+
+    Args:
+        node: The reference of the solution, in the form `name@digest`.
+        folder: The path from which the solution was loaded.
+        live: The provisional grade from Ringscope's own driver.
+    """
     yield from confirm_standing(live, find_node(node), membership, Path(folder))
 
 
 class Confirmations:
-    """Runs one confirmation at a time, and cancels it as soon as one of its files is saved."""
+    """Checks provisional C++ grades with the course's driver, one solution at a time.
+
+    A confirmation is cancelled as soon as one of the solution's files is saved again.
+    """
 
     def __init__(self, workers: WorkerPool, runtime: Runtime, files: ServedFiles) -> None:
         self._workers, self._runtime, self._files = workers, runtime, files
-        self._latest: dict[str, tuple[SavedFolder, Standing]] = {}  # by the name of a node
+        self._latest: dict[str, tuple[SavedFolder, Standing]] = {}  # by node name
         self._one_at_a_time = Lock()
 
     def follow(self, code: NodeCode, membership: str | None, live: Standing) -> Standing:
-        """Return the latest standing of `code` at once; the first call starts its confirmation."""
-        if self._files.is_loading(code.name):  # A new start would slow down that build.
+        """Return the latest grade of `code` without waiting for its confirmation to finish.
+
+        The first call for each saved version starts the confirmation in the background. Until that
+        has a result, the provisional grade `live` is returned.
+        """
+        # Starting a confirmation would slow down the build that is in progress.
+        if self._files.is_loading(code.name):
             return live
         if (saved := self._files.find_folder(code)) is None:
             return replace(live, confirmation=Confirmation("unconfirmed", _REPLACED))

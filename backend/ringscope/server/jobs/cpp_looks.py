@@ -1,4 +1,4 @@
-"""Tasks that look into a student's C++."""
+"""Tasks that inspect a student's C++: the variables of a peer, and problems with the build."""
 
 import dataclasses
 from collections.abc import Iterator, Sequence
@@ -14,7 +14,10 @@ from ringscope.simulation.rerun import Rerun
 
 
 class Variables(msgspec.Struct, frozen=True):
-    """The `variables` of a `peer` after some ticks; null if it does not run then, or no C++."""
+    """The C++ variables of one peer after `after` ticks.
+
+    `variables` is null if the peer is not running at that time, or if it does not run C++.
+    """
 
     peer: int
     after: int
@@ -25,7 +28,11 @@ class Variables(msgspec.Struct, frozen=True):
 def look_into(
     context: TaskContext, inputs: RunInputs, peer: int, after: int
 ) -> Iterator[Variables]:
-    """Return the variables of a peer, from a rerun of its own: a look changes the heap."""
+    """Yield the C++ variables of `peer` after `after` ticks.
+
+    Reading variables changes the program's heap, so this task does not share its rerun with other
+    kinds of query.
+    """
 
     def own_rerun() -> Rerun:
         rerun = inputs.rerun()
@@ -43,9 +50,12 @@ def look_into(
 
 
 class Remarks(msgspec.Struct, frozen=True):
-    """How a node is `built`, if it is, and what its author should know before handing it in.
+    """Notes on a node's build that its author should read before submitting it.
 
-    `blocking`: why it would not build by `make`, or when handed in. `warnings`: the compiler's.
+    Attributes:
+        built: A sentence on how the node is compiled, or an empty string if it is not compiled.
+        blocking: Reasons why it would fail to build with `make`, or after it is submitted.
+        warnings: The compiler's warnings.
     """
 
     built: str
@@ -53,8 +63,9 @@ class Remarks(msgspec.Struct, frozen=True):
     warnings: Sequence[str]
 
 
-@task("standings")  # that process needs the same review
+# This task runs in the process that grades the node, which needs the same review.
+@task("standings")
 def review_node(context: TaskContext, node: str) -> Iterator[Remarks]:
-    """Return the remarks on the `node`, named with its digest."""
+    """Yield the build problems and warnings of a node, given by its reference `name@digest`."""
     code = find_node(node)
     yield Remarks(code.describe_build(), code.obstacles(), code.warnings())

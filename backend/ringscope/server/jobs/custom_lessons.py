@@ -1,4 +1,4 @@
-"""Lessons that users wrote. Each is computed once, even if a whole class opens it at once."""
+"""Compute user-written lessons, and cache them because a whole class may open one at once."""
 
 from collections.abc import Hashable, Iterator
 from dataclasses import dataclass, field
@@ -22,7 +22,11 @@ _MAX_CACHED = 32
 
 
 def invalid_lesson(error: LessonError, by_scenes: bool = False) -> ProblemError:
-    """Return the answer to a mistake; `by_scenes`: its author sees scenes, and no lines of text."""
+    """Convert an error in a lesson into an error for the client.
+
+    If `by_scenes` is true, the author edits scenes and not text, so the error names the scene
+    instead of the line.
+    """
     if by_scenes:
         said = f"Scene {error.step.number}: {error.reason}" if error.step else str(error)
         return invalid(said, "invalid-lesson")
@@ -39,7 +43,11 @@ def play_lesson(
     by_scenes: bool,
     is_stored: bool = False,
 ) -> Iterator[bytes]:
-    """Return the lesson in the lesson file `text` as a `Lesson`, after running its scenario."""
+    """Parse the lesson file `text`, run its scenario, and yield the finished `Lesson` as JSON.
+
+    Unless the caller is `trusted`, the scenario must be within `limits` and must not run user code.
+    `by_scenes` and `is_stored` are described in `CustomLessons.play`.
+    """
     try:
         lesson = parse_lesson(text, name)
         check_code(lesson.scenario, trusted)
@@ -62,7 +70,7 @@ def _new_entry(*key: Hashable) -> _Entry:
 
 
 class CustomLessons:
-    """Computes lessons in worker processes, and keeps the latest ones."""
+    """Computes user-written lessons in worker processes, and caches the most recently used."""
 
     def __init__(self, workers: WorkerPool, files: ServedFiles, limits: ServerLimits) -> None:
         self._workers, self._files, self._limits = workers, files, limits
@@ -77,15 +85,21 @@ class CustomLessons:
         *,
         is_stored: bool = False,
     ) -> bytes:
-        """Return the `Lesson` in the file `text` as JSON; raises `ProblemError`.
+        """Run the scenario of the lesson file `text`, and return the finished `Lesson` as JSON.
 
-        `is_stored` means that the lesson was checked when it was shared, perhaps by an earlier
-        release. It then opens even if a verdict has changed since.
+        Raises `ProblemError` if the lesson is invalid.
+
+        Args:
+            by_scenes: Whether errors should name a scene instead of a line of the file.
+            is_stored: Whether the lesson was already validated when it was shared, perhaps by an
+                earlier release. It then opens even if a verdict has changed since.
         """
-        nodes = msgspec.json.encode(self._files.all())  # a saved node changes its lessons
+        # The served files are part of the cache key, because saving a node changes its lessons.
+        nodes = msgspec.json.encode(self._files.all())
         entry = self._entry(text, name, nodes)
         if is_stored and not entry.lesson:
-            # This result may lack a step's condition, so it must not answer a request for a check.
+            # This result may lack a step's condition, so it is cached separately and is never
+            # returned to a request for validation.
             entry = self._entry(text, name, nodes, "stored")
         with entry.computing:
             if not entry.lesson:

@@ -1,4 +1,4 @@
-"""Experiments: a sweep in a worker process, which reports its runs while it goes on."""
+"""Run an experiment: measure a scenario over many settings and seeds, and stream the results."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
@@ -16,14 +16,14 @@ from ringscope.simulation.determinism import check_determinism
 from ringscope.simulation.inputs import RunInputs
 
 _MEASURES = (*COMPARED, staleness)
-#: Seeds are varied anyway, and a node is code.
+#: Settings that cannot be varied. The seed is varied anyway, and `NODE` would select code to run.
 _FIXED = ("SEED", "NODE")
-#: Between two reports.
+#: The minimum time between two progress reports, in seconds.
 _REPORT_SECONDS = 0.25
 
 
 class MeasuredRun(msgspec.Struct, frozen=True):
-    """A run of an experiment: its value of each varied setting, its seed, and its measures."""
+    """One run of an experiment: the `values` of the varied settings, the seed, and the measures."""
 
     values: Mapping[str, str]
     seed: int
@@ -31,10 +31,13 @@ class MeasuredRun(msgspec.Struct, frozen=True):
 
 
 class ExperimentProgress(msgspec.Struct, frozen=True):
-    """The runs that were measured since the last report. `error`: why no more will follow.
+    """A progress report of an experiment.
 
-    `notes`: sentences on words of the scenario and varied settings that have no effect. A report
-    that has them comes before all runs.
+    Attributes:
+        runs: The runs that were measured since the previous report.
+        error: Why the experiment stopped early, or null.
+        notes: Warnings about scenario lines and varied settings that have no effect. A report with
+            notes is sent before any runs.
     """
 
     runs: Sequence[MeasuredRun]
@@ -51,7 +54,11 @@ def measure_experiment(
     seeds: int,
     limits: ServerLimits,
 ) -> Iterator[ExperimentProgress]:
-    """Check all combinations, then measure them seed by seed, so that all curves grow together."""
+    """Measure every combination of the settings in `vary` with seeds 1 to `seeds`.
+
+    All combinations are validated first. They are then run seed by seed, so that all curves of a
+    plot fill in evenly. The results are yielded in batches.
+    """
     scenario = parse_scenario(text, name)
     variable = [one for one in scenario.settings if one not in _FIXED]
     if unknown := [setting for setting in vary if setting not in variable]:
@@ -61,7 +68,8 @@ def measure_experiment(
     notes = (note for _, one in variants for note in (*one.idle_words, *note_varied(one, fields)))
     if sentences := NotedText(text, tuple(dict.fromkeys(notes))).sentences(name):
         yield ExperimentProgress([], notes=sentences)
-    # Hops need each message traced, which is worth it only where a node lays out its own ring.
+    # Counting hops requires tracing every message. That is only worth the cost for a node that
+    # defines its own ring layout.
     measures = (*_MEASURES, hops) if getattr(scenario.code, "layout", None) else _MEASURES
     runs, reported = list[MeasuredRun](), context.now()
     for seed in range(1, seeds + 1):
@@ -76,9 +84,9 @@ def measure_experiment(
 
 
 def _varied(scenario: Scenario, values: Mapping[str, str], limits: ServerLimits) -> Scenario:
-    """Return the scenario with other values; raises `ProblemError` if they are impossible."""
+    """Return `scenario` with the given settings. Raises `ProblemError` if the result is invalid."""
     try:
-        # Read first: as a text, a value could bring further lines with it.
+        # Parse the values first. If they were inserted as text, they could add extra lines.
         known = scenario.settings
         read: dict[str, Any] = {known[k].field: known[k].read(v) for k, v in values.items()}
         varied = scenario.with_(**read)

@@ -1,4 +1,4 @@
-"""Grading jobs: scenarios over a range of seeds, run in a worker process."""
+"""Jobs that grade scenarios over a range of seeds in a worker process."""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
@@ -35,16 +35,23 @@ _STOPPED = "The server stopped meanwhile; post the grading again."
 def grade_seeds(
     context: TaskContext, scenarios: Sequence[tuple[str, str]], first: int, last: int
 ) -> Iterator[Report]:
-    """Yield a report for each seed. scenarios: names and texts."""
+    """Grade the scenarios with each seed from `first` to `last`, and yield one report per seed.
+
+    `scenarios` holds (name, text) pairs.
+    """
     parsed = [parse_scenario(text, name) for name, text in scenarios]
     for scenario in parsed:
-        first_complaint(scenario)  # the grade then tells it
+        # Check the node for nondeterminism. The result is cached, and appears in the grade.
+        first_complaint(scenario)
     for seed in range(first, last + 1):
         yield grade_seed(parsed, seed)
 
 
 class Decided(msgspec.Struct, frozen=True):
-    """The reports of a grading after the official runs of its C++, and what these runs say."""
+    """The final reports of a grading, after any C++ code was run with the course's own driver.
+
+    `summaries` describes the outcome of these official runs in words.
+    """
 
     reports: Sequence[Report]
     summaries: Sequence[str]
@@ -57,7 +64,13 @@ def confirm_reports(
     reports: Sequence[Report],
     folders: Mapping[str, str],
 ) -> Iterator[Decided]:
-    """Yield the result of `decide_grading`. scenarios: names and texts."""
+    """Run the graded C++ solutions with the course's own driver, and yield the final reports.
+
+    Args:
+        scenarios: The graded scenarios, as (name, text) pairs.
+        reports: The provisional reports, one per seed.
+        folders: For the reference of each solution, the path from which it was loaded.
+    """
     from ringscope.grader import decide_grading
 
     parsed = [parse_scenario(text, name) for name, text in scenarios]
@@ -67,9 +80,10 @@ def confirm_reports(
 
 
 class GradingJobs(Jobs[Grading]):
-    """The gradings of scenarios.
+    """Starts and tracks the jobs that grade scenarios.
 
-    A grading is stored when it begins and when it ends, so none is lost if the server is killed.
+    A grading is stored when it starts and when it ends. If the server is killed in between, the
+    grading is marked as failed at the next start.
     """
 
     _AT_CLOSE = "failed", _STOPPED
@@ -94,10 +108,13 @@ class GradingJobs(Jobs[Grading]):
                 storage.save_grading(replace(grading, state="failed", error=_STOPPED))
 
     def start(self, files: Sequence[tuple[str, str]], seeds: str | None) -> Grading:
-        """Start a grading; raises `ProblemError`.
+        """Start a grading in the background, and return its initial state.
 
-        files: names and texts of scenarios; none: the course's seven. seeds: such as "1-20"; None:
-        the seed that the scenarios have.
+        Raises `ProblemError` if the request is invalid or exceeds the server's limits.
+
+        Args:
+            files: The scenarios as (name, text) pairs. If empty, the course's seven are graded.
+            seeds: A seed or a range such as "1-20". None uses the seed in the scenarios.
         """
         self.check_count(len(files))
         names = [name for name, _ in files]
@@ -136,12 +153,12 @@ class GradingJobs(Jobs[Grading]):
         return self._launch(grading, states, worker.close)
 
     def check_count(self, scenarios: int) -> None:
-        """Raise `ProblemError` if a grading cannot take so many scenarios."""
+        """Raise `ProblemError` if this number of scenarios is too large for one grading."""
         if scenarios > (most := self._limits.grade_files):
             raise too_many(f"a grading takes at most {most} scenarios", "too-large")
 
     def default_wait(self, grading: Grading) -> float:
-        """Return the seconds that a request waits for `grading`: none for a large one."""
+        """Return how many seconds a request waits for `grading` by default: 0 for many seeds."""
         is_small = grading.total <= len(grading.scenarios) * self._limits.at_once
         return _DEFAULT_WAIT if is_small else 0.0
 
@@ -193,7 +210,10 @@ def _own_seed(scenarios: Sequence[Scenario]) -> tuple[int, int]:
 
 
 def parse_seeds(seeds: str) -> tuple[int, int]:
-    """Return the first and last seed of "7" or "1-20"; raises `ProblemError`."""
+    """Return the first and last seed of a text such as "7" or "1-20".
+
+    Raises `ProblemError` if the text is invalid.
+    """
     try:
         return read_range(seeds, 0, MAX_WEB_SEED)
     except UnreadableError as error:

@@ -1,4 +1,4 @@
-"""Failure searches: jobs in a worker process, whose state clients request now and then."""
+"""Jobs that run a failure search (`hunt`) in a worker process, while a client polls them."""
 
 from collections.abc import Iterator, Sequence
 
@@ -18,7 +18,7 @@ from ringscope.server.runtime import Runtime
 from ringscope.server.wire import Assumption, Hunt
 from ringscope.simulation.run_name import RunName
 
-#: A search ends with this number of findings.
+#: A search stops when it has this many findings.
 _MAX_FINDINGS = 5
 
 
@@ -32,7 +32,14 @@ def hunt_failures(
     promise: Sequence[str],
     seconds: float,
 ) -> Iterator[Hunt]:
-    """Run the new search `hunt`, and yield its state after each batch of schedules."""
+    """Run a failure search, and yield an updated copy of `hunt` after each batch of schedules.
+
+    Args:
+        text: The base scenario, to which random faults and operations are added.
+        faults: The classes of faults to use. If empty, all classes are used.
+        promise: The names of the properties that must hold.
+        seconds: The time limit of the search.
+    """
     schedules = RandomSchedules(parse_scenario(text, hunt.scenario), seed, faults)
     for state in search(schedules, _MAX_FINDINGS, None, seconds, promise=promise):
         yield replace(
@@ -46,13 +53,16 @@ def hunt_failures(
             coverage=[*(check.text for check in state.coverage.checks), *state.coverage.lines],
             lacking=state.coverage.lacking,
             code=state.coverage.code,
-            # Cancelling kills this process, so the server has to have it beforehand.
+            # Cancelling kills this process, so the server needs the smallest run in advance.
             smallest=state.smallest() if state.smallest else None,
         )
 
 
 class HuntJobs(Jobs[Hunt]):
-    """The searches; none is stored.  One whose state no client requests is cancelled."""
+    """Starts and tracks failure searches.
+
+    Searches are only kept in memory. A search is cancelled if no client polls it for a while.
+    """
 
     def __init__(self, workers: WorkerPool, limits: ServerLimits, runtime: Runtime) -> None:
         super().__init__(runtime, limits.hunt_alone)
@@ -69,9 +79,17 @@ class HuntJobs(Jobs[Hunt]):
         for_guest: bool = False,
         allow: Sequence[str] | None = None,
     ) -> Hunt:
-        """Start a search around a scenario; raises `ProblemError`.
+        """Start a failure search that adds random faults and operations to `scenario`.
 
-        For the other parameters, see `RandomSchedules`, `allowing` and `search`.
+        Returns the initial state. Raises `ProblemError` if the request is invalid or exceeds a
+        limit.
+
+        Args:
+            faults: The classes of faults to use. If empty, all classes are used.
+            promise: The properties that must hold. If empty, the store's guarantees are used.
+            seconds: The time limit. It is reduced to the server's maximum.
+            rules: The version of the simulation rules, or None for the scenario's version.
+            allow: The node's assumptions that may be violated, or None to use `ALLOW`.
         """
         name = scenario.name
         if scenario.peers > self._limits.hunt_peers:
@@ -98,7 +116,11 @@ class HuntJobs(Jobs[Hunt]):
         return self._launch(hunt, worker.results(task), worker.close)
 
     def find(self, job: str) -> Hunt:
-        """Return the state of a search; one that has ended is never `shrinking`."""
+        """Return the current state of a search. Raises `ProblemError` if it does not exist.
+
+        If the search was cancelled while it was shrinking a failing run, the smallest version so
+        far is added to the findings.
+        """
         hunt = super().find(job)
         if hunt.state == "running":
             return hunt

@@ -1,4 +1,8 @@
-"""Jobs: work in a worker process that outlives its request, such as a grading or a search."""
+"""Track jobs: work in a worker process that continues after its request, such as a grading.
+
+A job is an iterator of states. A background task consumes the iterator and keeps the latest state,
+which clients poll by the job's id.
+"""
 
 from abc import ABC, abstractmethod
 from collections import deque
@@ -13,17 +17,24 @@ from ringscope.server.problems import INTERNAL_ERROR, ProblemError
 from ringscope.server.runtime import ClientDisconnectedError, Runtime
 from ringscope.server.wire import Grading, GradingState, Hunt, ProgramGrading
 
-#: A job as clients see it, with its id in `job`, its `state` and its `error`.
+#: The state of a job as clients see it. Every such type has the fields `job` (its id), `state` and
+#: `error`.
 Job = TypeVar("Job", Grading, Hunt, ProgramGrading)
 
 _POLL_SECONDS = 0.02
-#: Jobs of one kind that stay in memory when they have ended without being stored.
+#: How many ended jobs of one kind are kept in memory if they are not stored.
 _MAX_ENDED = 100
 
 
 @dataclass(slots=True)
 class _Running(Generic[Job]):
-    """`release` ends the worker process.  `requested`: when a client last requested the job."""
+    """A job in progress.
+
+    Attributes:
+        latest: Its most recent state.
+        release: Ends its worker process and frees its other resources.
+        requested: The time at which a client last polled it.
+    """
 
     latest: Job
     release: Callable[[], object]
@@ -32,14 +43,13 @@ class _Running(Generic[Job]):
 
 
 class Jobs(ABC, Generic[Job]):
-    """Follows, finds and cancels the jobs of one kind.
+    """The base class that tracks, finds and cancels the jobs of one kind.
 
-    A subclass validates a request and calls `_launch`; `_store` and `_load` are its storage.
-
-    max_silence: seconds after which a job that no client requests is cancelled.
+    A subclass validates a request and then calls `_launch`. It implements `_store` and `_load` to
+    keep ended jobs. A job is cancelled if no client polls it for `max_silence` seconds.
     """
 
-    #: State and error of the jobs that still run when the server stops.
+    #: The state and error that running jobs get when the server stops.
     _AT_CLOSE: tuple[GradingState, str | None] = "cancelled", None
 
     def __init__(self, runtime: Runtime, max_silence: float = inf) -> None:
@@ -49,27 +59,31 @@ class Jobs(ABC, Generic[Job]):
 
     @abstractmethod
     def _store(self, ended: Job) -> bool:
-        """Store a job that has ended; return whether `_load` finds it from now on."""
+        """Try to store an ended job, and return whether `_load` can find it afterwards."""
 
     @abstractmethod
     def _load(self, job: str) -> Job:
-        """Return a stored job; raises `ProblemError` if it does not exist."""
+        """Return the stored job with the id `job`. Raises `ProblemError` if there is none."""
 
     def _launch(self, first: Job, later: Iterator[Job], release: Callable[[], object]) -> Job:
-        """Follow the `later` states of a new job in the background, and return its `first` one.
+        """Register a new job with the state `first`, and return that state.
 
-        release: called once when the job ends, however it ends.
+        A background task takes the following states from `later`. `release` is called exactly once
+        when the job ends, even if it fails or is cancelled.
         """
         running = self._running[first.job] = _Running(first, release, self._runtime.now())
         self._runtime.spawn(lambda: self._follow(running, later))
         return first
 
     def find(self, job: str) -> Job:
-        """Return the latest state of a job; raises `ProblemError` if it does not exist."""
+        """Return the latest state of a job. Raises `ProblemError` if it does not exist."""
         return self._find_in_memory(job) or self._load(job)
 
     def progress(self, job: str, seconds: float, wanted: Callable[[], bool]) -> Iterator[Job]:
-        """Yield each new state of a job, for at most `seconds`; cancel it if it is not `wanted`."""
+        """Poll a job and yield each new state, until the job ends or `seconds` have passed.
+
+        If `wanted()` returns False, the job is cancelled and `ClientDisconnectedError` is raised.
+        """
         deadline, last = self._runtime.now() + seconds, None
         while True:
             found = self.find(job)
@@ -83,14 +97,17 @@ class Jobs(ABC, Generic[Job]):
             self._runtime.sleep(_POLL_SECONDS)
 
     def wait(self, job: str, seconds: float, wanted: Callable[[], bool]) -> Job:
-        """Return the last state of `progress`."""
+        """Wait until a job ends or `seconds` have passed, and return its latest state.
+
+        If `wanted()` returns False, the job is cancelled and `ClientDisconnectedError` is raised.
+        """
         return deque(self.progress(job, seconds, wanted), maxlen=1)[0]
 
     def cancel(self, job: str) -> None:
-        """Cancel a job; raises `ProblemError` if it does not exist.
+        """Cancel a job. Raises `ProblemError` if it does not exist.
 
-        A job that has ended keeps its state and its results. That is no error, because a client
-        cannot know whether the job will end before its request arrives.
+        A job that has already ended keeps its state and results. This is not an error, because a
+        client cannot know whether the job will end before its request arrives.
         """
         if running := self._running.get(job):
             self._end(running, "cancelled")
@@ -98,7 +115,10 @@ class Jobs(ABC, Generic[Job]):
             self.find(job)
 
     def cleanup(self) -> None:
-        """Store the jobs that have ended; one that finds no room is tried again next time."""
+        """Move ended jobs from memory to storage.
+
+        Jobs that cannot be stored are tried again at the next call. Only the newest are kept.
+        """
         for job, ended in list(self._ended.items()):
             if self._store(ended):
                 self._ended.pop(job, None)
@@ -106,7 +126,7 @@ class Jobs(ABC, Generic[Job]):
             self._ended.pop(job, None)
 
     def close(self) -> None:
-        """End all running jobs, because the server stops."""
+        """End all running jobs. Call this when the server stops."""
         for running in list(self._running.values()):
             self._end(running, *self._AT_CLOSE)
 
@@ -133,7 +153,7 @@ class Jobs(ABC, Generic[Job]):
         self._end(running, "done")
 
     def _end(self, running: _Running[Job], state: GradingState, error: str | None = None) -> None:
-        """End a job, unless it is ending already."""
+        """Give a job its final state and release its resources. Only the first call has effect."""
         if running.is_ending:
             return
         running.is_ending = True
@@ -142,5 +162,5 @@ class Jobs(ABC, Generic[Job]):
         try:
             running.release()
             self.cleanup()
-        finally:  # last, so that a client that sees the end finds room for its next job
+        finally:  # Do this last, so that a client that sees the end can start its next job at once.
             del self._running[job]

@@ -1,7 +1,9 @@
-"""The task that grades uploaded logs.
+"""The task that grades uploaded logs and prepares them for storage.
 
-It always runs in a worker process with a time limit: the official rules use the keys in a log as
-regular expressions, and a hostile one may take forever.
+It always runs in a worker process with a time limit. The course's rules use the keys in a log as
+regular expressions, so a malicious log could otherwise take forever.
+
+A *log set* is the logs of one student or group for one assignment.
 """
 
 import zlib
@@ -48,19 +50,21 @@ from ringscope.server.storage.log_storage import (
 )
 from ringscope.server.wire import LogGrading, LogOf, LogSetGrade
 
-#: Bytes of a log that are compressed together.
+#: The approximate size of the pieces in which a log is compressed and stored.
 _CHUNK_BYTES = 1 << 18
-#: The most files in a zip.
+#: The maximum number of files in a zip archive.
 _MAX_ZIP_MEMBERS = 20_000
 _NOTE = "This is the grade of the whole log, as the course's grader gives it."
 _NOTE_WITHOUT_OFFICIAL = "The official rules were not asked for."
 
 
 class LogUpload(msgspec.Struct, frozen=True):
-    """An upload to grade.
+    """Uploaded logs and the options for grading them, as passed to the worker process.
 
-    `files`: paths by the names that the browser sent. `conf`: name and text of the scenario of the
-    logs, None if it follows from their names. `tables`: the paths of `roster` and `corrections`.
+    Attributes:
+        files: For each uploaded file name, the path at which the file was saved.
+        conf: The name and text of the logs' scenario, or None to infer it from the file names.
+        tables: For the form fields `roster` and `corrections`, the saved paths by file name.
     """
 
     id: str
@@ -77,7 +81,7 @@ class LogUpload(msgspec.Struct, frozen=True):
 def grade_logs(
     context: TaskContext, upload: LogUpload, limits: ServerLimits
 ) -> Iterator[ArchivedLog | GradedUpload]:
-    """Yield the logs of an upload that are to be stored, then the grades."""
+    """Grade an upload. Yield each log in its stored form, and finally the grades."""
     archiver = UploadArchiver(upload.id, upload.created, limits, context.now)
 
     def grade(log_set: LogSet) -> GradedLogSet:
@@ -96,7 +100,8 @@ def grade_logs(
     owned = zip((log_set.student for log_set in found.sets), grades, strict=True)
     maxima = compute_maxima(upload.edition, is_strict=upload.rubric == "strict")
     sheet = MarkSheet.of_logs(owned, roster, choices, found.inventory, maxima)
-    if found.inventory or choices.corrections:  # staff may decide more, so the sheet is stored
+    # Staff may change their choices later, so the mark sheet is stored too.
+    if found.inventory or choices.corrections:
         yield from archiver.results([*zip(found.sets, grades, strict=True)], sheet=sheet)
     else:
         by_grade = {id(grade): log_set for log_set, grade in zip(found.sets, grades, strict=True)}
@@ -127,7 +132,13 @@ def _log_class(upload: LogUpload, limits: ServerLimits, roster: Roster | None) -
 
 
 class _ReadLog(NamedTuple):
-    """A log as it is listed, as it is stored (None: it is not), and notes about its replay."""
+    """The result of preparing one log for storage.
+
+    Attributes:
+        listed: The summary that clients see.
+        archived: The data to store, or None if the log is not stored.
+        notes: Notes about the log's replay.
+    """
 
     listed: LogOf
     archived: ArchivedLog | None = None
@@ -135,7 +146,11 @@ class _ReadLog(NamedTuple):
 
 
 class UploadArchiver:
-    """Prepares graded logs for the storage. `now`: the processor time in seconds."""
+    """Converts the graded logs of one upload into the compressed form in which they are stored.
+
+    `grading` is the id of the upload, and `now` returns the processor time in seconds. Once the
+    upload has exceeded its time or size limit, the remaining logs are not stored.
+    """
 
     def __init__(
         self, grading: str, created: str, limits: ServerLimits, now: Callable[[], float]
@@ -153,12 +168,15 @@ class UploadArchiver:
         book: GradeBook | None = None,
         sheet: MarkSheet | None = None,
     ) -> Iterator[ArchivedLog | GradedUpload]:
-        """Yield the logs, then the grades.
+        """Yield each log in its stored form, and finally the grades of the whole upload.
 
-        Each student of a class gets a page. Neither it nor its replays contain the id of the class.
+        Each student of a class gets a separate result page with a random id. Neither the page nor
+        its replays reveal the id of the class, which gives access to all grades.
         """
         ids = {graded.path: new_id() + new_id() for _, graded in sets}
-        if len(ids) == 1 and not (book or sheet):  # these may have hidden tests, or a roster
+        # A single log set needs no separate page, unless a book or sheet is stored with it. Those
+        # may contain hidden tests or a roster.
+        if len(ids) == 1 and not (book or sheet):
             ids = dict.fromkeys(ids, self._id)
         grades = []
         for log_set, graded in sets:
@@ -198,7 +216,7 @@ class UploadArchiver:
         return StoredReplay(self._created, page, run, grade)
 
     def _chunks(self, log: UserFile) -> list[LogChunk]:
-        """Return all lines of a log, none if it is too long."""
+        """Split a log into compressed chunks of whole lines. A log that is too large has none."""
         chunks: list[LogChunk] = []
         first, rest = 1, b""
         if log.size > self._limits.log_bytes:

@@ -1,4 +1,4 @@
-"""Gradings of uploaded logs: started, stored, and read again until newer ones need the room."""
+"""Grade uploaded logs, store the results, and read them back."""
 
 import shutil
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -24,12 +24,15 @@ from ringscope.server.storage.log_storage import (
 )
 from ringscope.server.wire import LogLines
 
-#: The name of a file, with folders if the browser sends them, and a function that writes it.
+#: An uploaded file: its name, which may include folders, and a function that saves it to a path.
 UploadedFile = tuple[str, Callable[[Path], object]]
 
 
 class LogGradings:
-    """Grades logs and finds them again. `folder`: for uploads; emptied at the start."""
+    """Grades uploaded logs, and gives access to the stored grades and logs.
+
+    `folder` holds uploads while they are graded. The constructor deletes all its contents.
+    """
 
     def __init__(
         self,
@@ -56,10 +59,14 @@ class LogGradings:
         tables: Mapping[str, Sequence[UploadedFile]] | None = None,
         choices: StaffChoices | None = None,
     ) -> GzippedGrading:
-        """Grade an upload and return the stored grades; raises `ProblemError`.
+        """Grade uploaded logs in a worker process, then store and return the grades.
 
-        conf: name of the scenario of logs whose names do not tell it.
-        tables: the files of `roster` and `corrections`.
+        Raises `ProblemError` if the upload cannot be graded.
+
+        Args:
+            conf: The name of the scenario, for logs whose file names do not identify it.
+            owner: The uploader's guest key, or an empty string for a client with the token.
+            tables: The files of the form fields `roster` and `corrections`.
         """
         scenario = None
         if conf is not None:
@@ -85,21 +92,25 @@ class LogGradings:
         return self.store(results, owner)
 
     def store(self, results: Sequence[ArchivedLog | GradedUpload], owner: str) -> GzippedGrading:
-        """Store the results of a task, and return its grades."""
+        """Store the logs and grades that a grading task has yielded, and return the grades."""
         [graded] = [one for one in results if isinstance(one, GradedUpload)]
         logs = [one for one in results if isinstance(one, ArchivedLog)]
         self._storage.save(graded, logs, self._limits.log_gradings, self._limits.log_room, owner)
         return GzippedGrading(graded.id, graded.content)
 
     def find(self, grading: str) -> GzippedGrading:
-        """Return a grading; raises `ProblemError` if it does not exist."""
+        """Return a stored grading by its id. Raises `ProblemError` if it does not exist."""
         found = self._storage.grading(grading)
         if found is None:
             raise _no_grading(grading)
         return found
 
     def choose(self, grading: str, choices: StaffChoices) -> GzippedGrading:
-        """Replace the choices of a class's staff; raises `ProblemError`."""
+        """Replace the staff's choices, such as corrections, and return the updated grades.
+
+        Raises `ProblemError` if the grading does not exist or is not of a class, or if the choices
+        are invalid.
+        """
         content, book = self.find(grading).content, self._storage.book(grading)
         work = apply_choices(content, book, choices)
         [graded] = self._workers.results(work, small=len(content) < SMALL_REPORT)
@@ -107,12 +118,15 @@ class LogGradings:
         return GzippedGrading(graded.id, graded.content)
 
     def delete(self, grading: str) -> None:
-        """Delete a grading with its logs; raises `ProblemError` if it does not exist."""
+        """Delete a grading with its logs. Raises `ProblemError` if it does not exist."""
         if not self._storage.delete(grading):
             raise _no_grading(grading)
 
     def lines(self, log: str, first: int, last: int) -> LogLines:
-        """Return lines `first` to `last` of a log, counted from 1; raises `ProblemError`."""
+        """Return the lines from `first` to `last` of a stored log, inclusive and counted from 1.
+
+        Raises `ProblemError` if the log does not exist, or if the range is empty or too long.
+        """
         if last < first or last - first >= self._limits.log_lines:
             raise invalid(
                 f"ask for 1 to {self._limits.log_lines} lines, from the first to the last"
@@ -127,14 +141,14 @@ class LogGradings:
         return LogLines(first, self._storage.line_count(log), lines)
 
     def text(self, log: str) -> Iterator[bytes]:
-        """Return a whole log in pieces; raises `ProblemError` if its lines are not stored."""
+        """Return a whole log in chunks. Raises `ProblemError` if its lines are not stored."""
         if not self._storage.line_count(log):
             raise not_found(f"the lines of log {log[:64]!r} are not stored", "unknown-log")
         return (data for _, data in self._storage.chunks(log))
 
 
 def save_files(files: Sequence[UploadedFile], folder: Path) -> dict[str, str]:
-    """Write the files to `folder`, and return their paths by name."""
+    """Save the files in `folder` under numbers, and return the path for each original name."""
     paths: dict[str, str] = {}
     for name, save in files:
         if name in paths:

@@ -1,4 +1,4 @@
-"""Checks of users' nodes.  They play whole runs of slow code, so a worker process does them."""
+"""Check users' nodes in a worker process, because running their code can be slow."""
 
 from collections import defaultdict
 from collections.abc import Callable, Iterator
@@ -22,12 +22,12 @@ from ringscope.teaching.lessons.step_check import StepResult, check_step
 
 T = TypeVar("T")
 
-#: Results in memory.
+#: How many results of checks are cached.
 _MAX_RESULTS = 200
 
 
 class OutdatedError(ProblemError):
-    """A newer version of a node has been saved while an older one was checked."""
+    """Raised if a newer version of a node is saved while an older version is being checked."""
 
     def __init__(self) -> None:
         detail = "A newer version of the node has been saved; ask about that one."
@@ -36,34 +36,45 @@ class OutdatedError(ProblemError):
 
 @task("checks")
 def play_twice(context: TaskContext, inputs: RunInputs) -> Iterator[str | None]:
-    """Return a sentence on what peers share, or on how two plays differ, else None."""
+    """Check that a run's node is deterministic. Yield a description of the problem, or None.
+
+    Problems include state that peers share, and differences between two runs with the same seed.
+    """
     scenario = inputs.scenario.with_(seed=inputs.seed)
     yield find_nondeterminism(scenario, THOROUGH_TURNS) or find_luck(scenario)
 
 
 @task("checks")
 def play_step(context: TaskContext, step: ExerciseStep, node: str) -> Iterator[StepResult]:
-    """Return whether the `node`, named with its digest, passes a step of an exercise."""
+    """Check a node against one step of an exercise, and yield the result.
+
+    `node` is the node's reference, in the form `name@digest`.
+    """
     yield check_step(step, find_node(node))
 
 
 class NodeChecks:
-    """Runs each check once, and only as long as no newer version of its node has been saved."""
+    """Runs checks of users' nodes and caches their results.
+
+    A check is aborted if a newer version of its node is saved.
+    """
 
     def __init__(
         self, workers: WorkerPool, limits: ServerLimits, runtime: Runtime, files: ServedFiles
     ) -> None:
         self._workers, self._limits, self._runtime, self._files = workers, limits, runtime, files
         self._results = TaskContext(runtime.now, _MAX_RESULTS)
-        # By check, the time until which its timeout is remembered, and the answer for it.
+        # For each check that has timed out, when that result expires, and the error to report.
         self._timeouts: dict[str, tuple[float, Problem]] = {}
-        # A check that is abandoned ends its process, so the next one must not wait inside that.
+        # Aborting a check kills its worker process. The next check of the same kind must therefore
+        # wait for this lock, and not queue for that process.
         self._locks = defaultdict[str, AbstractContextManager[object]](Lock)
 
     def result(self, check: Task[T], code: NodeCode) -> T:
-        """Return the result of a `check` of `code`; whoever asks second waits for the same one.
+        """Return the result of the task `check`, which examines `code`.
 
-        Raises `ProblemError` if it takes too long, and `OutdatedError` after a newer save.
+        The result is cached, and concurrent callers share one execution. Raises `ProblemError` on a
+        timeout, and `OutdatedError` if a newer version of the node is saved in the meantime.
         """
         key, served = repr(check), self._files.find_code(code.name)
 
@@ -74,10 +85,10 @@ class NodeChecks:
             return self._results.cached(key, lambda: self._run(check, is_outdated))
 
     def _run(self, check: Task[T], is_outdated: Callable[[], bool]) -> T:
-        """Return the result; raises `ProblemError` if the check times out, or has just done so.
+        """Run a check. Raises `ProblemError` if it times out, or if it has timed out recently.
 
-        A timeout is remembered for a while, so that page and terminal do not both wait for it. It
-        is not remembered for good, because the machine may only have been busy.
+        A timeout is cached, so that the dashboard and the terminal do not both wait for it. The
+        entry expires, because the machine may only have been busy.
         """
         key, now, seconds = repr(check), self._runtime.now, self._limits.check_seconds
         self._timeouts = {name: kept for name, kept in self._timeouts.items() if now() < kept[0]}

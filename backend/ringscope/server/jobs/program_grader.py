@@ -47,7 +47,7 @@ from ringscope.server.storage.log_storage import ArchivedLog, GradedUpload
 
 
 class ProgramRules(msgspec.Struct, frozen=True):
-    """The options of `grade-program` that a request may choose."""
+    """The options of `ringscope grade-program` that a client may set for an upload."""
 
     kind: Assignment | None
     runs: int | None
@@ -60,10 +60,13 @@ class ProgramRules(msgspec.Struct, frozen=True):
 
 
 class ProgramUpload(msgspec.Struct, frozen=True):
-    """An upload to grade, of at most `most` submissions.
+    """Uploaded programs and the options for grading them, as passed to the worker process.
 
-    `folder`: for all that grading writes. `files`: by the field of the form, paths by their names.
-    `secrets`: files and folders of the server.
+    Attributes:
+        folder: The temporary folder for all files that the grading writes.
+        files: For each form field, the saved paths by uploaded file name.
+        most: The maximum number of submissions that the upload may contain.
+        secrets: Files and folders of the server that the programs must not be able to read.
     """
 
     id: str
@@ -76,7 +79,7 @@ class ProgramUpload(msgspec.Struct, frozen=True):
 
 
 class GradedSoFar(msgspec.Struct, frozen=True, tag=True):
-    """The numbers of graded submissions, and of all."""
+    """A progress report: `done` of `total` submissions have been graded."""
 
     done: int
     total: int
@@ -86,11 +89,16 @@ class GradedSoFar(msgspec.Struct, frozen=True, tag=True):
 def grade_programs(
     context: TaskContext, upload: ProgramUpload, limits: ServerLimits
 ) -> Iterator[GradedSoFar | ArchivedLog | GradedUpload]:
-    """Yield the progress, then the logs of the runs that count, then the grades."""
+    """Build, run and grade uploaded programs.
+
+    Yields progress reports, then the logs of the runs that count for the grade, and then the
+    grades.
+    """
     folder = Path(upload.folder)
     tempfile.tempdir = upload.folder
     try:
-        with closing(Janitor(folder)):  # removes it even if the server is killed
+        # The janitor removes the folder even if the server is killed.
+        with closing(Janitor(folder)):
             yield from _graded(context, upload, limits)
     except IntakeError as error:
         raise invalid(str(error)) from None
@@ -108,7 +116,8 @@ def _graded(
     found, options, choices = _read(upload, limits)
     options = options._replace(logs=logs)
     submissions = found.submissions
-    secrets = Path(upload.folder).parent, *map(Path, upload.secrets)  # with the other uploads
+    # The parent folder is hidden too, because it contains the other uploads.
+    secrets = Path(upload.folder).parent, *map(Path, upload.secrets)
     batch = Batch(submissions, options._replace(secrets=secrets), limits.program_cores)
     if limits.program_isolation and not batch.is_isolated:
         raise invalid("this server runs programs only under bubblewrap, which does not work here")
@@ -162,7 +171,7 @@ def _read(
 
 
 def _tests(folder: Path) -> OwnTests:
-    """Read uploaded tests; they can name no other file than those that came with them."""
+    """Read the uploaded test definitions, which may only refer to files uploaded with them."""
     files = {path.resolve() for path in folder.rglob("*")}
     tables = [path for path in files if path.suffix == ".toml"]
     if len(tables) != 1:
@@ -177,7 +186,7 @@ def _tests(folder: Path) -> OwnTests:
 
 
 def _counted_runs(book: GradeBook, logs: Path) -> Iterator[tuple[LogSet, GradedLogSet]]:
-    # The stored sets are without corrections, so that staff can take those back.
+    # The sets are stored without corrections, so that staff can undo a correction later.
     for row in replace(book, choices=replace(book.choices, corrections=())).without_secrets().rows:
         for grade, graded in zip(row.grades.values(), row.sets, strict=True):
             tests = TESTS[grade.kind] if grade.kind else ()

@@ -1,4 +1,4 @@
-"""Jobs that grade uploaded programs. A finished one is stored as a grading of its logs."""
+"""Jobs that grade uploaded programs. A finished job is stored like a grading of logs."""
 
 import gzip
 import hashlib
@@ -36,9 +36,9 @@ _Results = Iterator[GradedSoFar | ArchivedLog | GradedUpload]
 
 
 class ProgramGradingJobs(Jobs[ProgramGrading]):
-    """The gradings of programs; only those that are done are stored.
+    """Starts and tracks the jobs that grade uploaded programs. Only successful jobs are stored.
 
-    `secrets`: the server's folder, and then other files and folders that programs must not see.
+    `secrets` lists the paths that programs must not read. The first must be the server's folder.
     """
 
     def __init__(
@@ -55,7 +55,8 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         self._limits = limits
         self._secrets = [str(path.resolve()) for path in secrets]
         self._prefix = f"ringscope-{hashlib.sha256(self._secrets[0].encode()).hexdigest()[:12]}-"
-        if limits.grades_programs:  # what this server left when it was killed
+        # Remove temporary folders that were left behind when this server was killed.
+        if limits.grades_programs:
             for left in Path(tempfile.gettempdir()).glob(f"{self._prefix}*"):
                 if not left.is_symlink() and left.stat().st_uid == os.geteuid():
                     remove(left)
@@ -63,14 +64,18 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
     def start(
         self, files: Mapping[str, Sequence[UploadedFile]], rules: ProgramRules, owner: str
     ) -> ProgramGrading:
-        """Start a grading; raises `ProblemError` for what cannot be graded."""
+        """Save the uploaded files, start grading them, and return the job's initial state.
+
+        `files` holds the files of each form field. `owner` is the uploader's guest key, or empty
+        for a client with the token. Raises `ProblemError` if the upload is invalid or not allowed.
+        """
         job, limits = new_id(), self._limits
         if owner and not limits.grades_guests:
             raise unauthorized("a program is code, so its grading needs the server's token")
         if owner and files["tests"]:
             raise unauthorized("tests of your own need the server's token")
         with ExitStack() as cleanup:
-            # Not in the server's folder, which the users that programs run as cannot reach.
+            # Programs run as other users, which cannot access the server's own folder.
             folder = Path(tempfile.mkdtemp(prefix=self._prefix))
             cleanup.callback(remove, folder)
             folder.chmod(0o711)
@@ -92,7 +97,10 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         return self._launch(grading, self._states(grading, results, owner), release)
 
     def book(self, job: str) -> bytes:
-        """Return the stored book of a job; raises `ProblemError` if there is none."""
+        """Return the `GradeBook` of a finished job, as gzipped JSON.
+
+        Raises `ProblemError` if the job is unknown or has not finished successfully.
+        """
         if found := self._find_in_memory(job):
             reason = found.error or f"it has graded {found.done} of {found.total} programs"
             raise conflict(f"grading {job} is {found.state}: {reason}", "not-done")
@@ -106,7 +114,7 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
     def _states(
         self, grading: ProgramGrading, results: _Results, owner: str
     ) -> Iterator[ProgramGrading]:
-        """Yield the progress, then store the logs and the book; a lack of room fails the job."""
+        """Yield the job's progress, then store its logs and grades. A full disk fails the job."""
         graded = []
         for result in results:
             if isinstance(result, GradedSoFar):
@@ -116,7 +124,7 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         self._logs.store(graded, owner)
 
     def _store(self, ended: ProgramGrading) -> bool:
-        return ended.state == "done"  # then `_states` has stored it
+        return ended.state == "done"  # `_states` has already stored a successful job.
 
     def _load(self, job: str) -> ProgramGrading:
         book = msgspec.json.decode(gzip.decompress(self.book(job)), type=GradeBook)

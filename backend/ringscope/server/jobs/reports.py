@@ -1,4 +1,4 @@
-"""Stored grades in the formats of the command line."""
+"""Tasks that format stored grades as reports, in the same formats as the command line."""
 
 import gzip
 from collections.abc import Callable, Iterable, Iterator
@@ -25,14 +25,14 @@ from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.problems import invalid
 from ringscope.server.wire import LogGrading
 
-#: The last part of the address, and the media type.
+#: For each report format, the file name at the end of its URL, and its media type.
 REPORTS: dict[str, tuple[str, str]] = {
     "junit": ("junit.xml", "text/xml"),
     "html": ("report.html", "text/html"),
     "csv": ("grades.csv", "text/csv"),
 }
 BookFormat = Literal["junit", "html", "csv", "excel", "canvas", "moodle"]
-#: Those of logs and programs.
+#: The report formats for gradings of logs and of programs.
 BOOK_REPORTS: dict[str, tuple[str, str]] = {
     **REPORTS,
     **{form: (f"{form}.csv", "text/csv") for form in ("excel", *IMPORTERS)},
@@ -42,13 +42,13 @@ _WRITERS: dict[str, Callable[[Iterable[GradedLogSet], TextIO], None]] = {
     "csv": write_csv,
     "excel": for_excel(write_csv),
 }
-#: Up to this many stored bytes, those of a few students, a report needs no worker process.
+#: Stored grades below this size in bytes (a few students) are processed without a worker process.
 SMALL_REPORT = 50_000
 
 
 @task("logs")
 def book_report(context: TaskContext, stored: bytes, form: BookFormat) -> Iterator[str]:
-    """Yield the report of a stored `GradeBook`."""
+    """Yield a report in the format `form`. `stored` is a `GradeBook` as gzipped JSON."""
     book, out = msgspec.json.decode(gzip.decompress(stored), type=GradeBook), StringIO()
     try:
         BOOK_FORMATS[form](book, out)
@@ -59,7 +59,7 @@ def book_report(context: TaskContext, stored: bytes, form: BookFormat) -> Iterat
 
 @task("logs")
 def logs_report(context: TaskContext, stored: bytes, form: BookFormat) -> Iterator[str]:
-    """Yield the report of a stored `LogGrading`."""
+    """Yield a report in the format `form`. `stored` is a `LogGrading` as gzipped JSON."""
     grading, out = msgspec.json.decode(gzip.decompress(stored), type=LogGrading), StringIO()
     if form == "junit":
         write_junit(map(graded_set, grading.sets), out, problems=grading.problems)

@@ -1,4 +1,4 @@
-"""Applies what staff decide about a class to its stored grades, and to the students' pages."""
+"""Apply the staff's choices, such as corrections, to a class's grades and result pages."""
 
 import gzip
 import hashlib
@@ -31,13 +31,19 @@ _SPLIT = "the members of this group have different grades; ask the staff for the
 def uploaded_tables(
     files: Mapping[str, Mapping[str, str]], choices: StaffChoices
 ) -> tuple[Roster | None, StaffChoices]:
-    """Read the fields `roster` and `corrections` of an upload; raises `IntakeError`."""
+    """Read the uploaded roster and corrections, if there are any.
+
+    `files` has the saved paths by file name for each form field. The files are renamed after their
+    fields. Returns the roster or None, and `choices` with the uploaded corrections. Raises
+    `IntakeError` if a table is invalid.
+    """
     paths = {}
     for field in "roster", "corrections":
         if len(own := files.get(field, {})) > 1:
             raise IntakeError(f"`{field}` must be one file, not {len(own)}")
         for path in map(Path, own.values()):
-            paths[field] = path.rename(path.with_name(field))  # messages name the file
+            # Error messages show the file name, so it should be meaningful.
+            paths[field] = path.rename(path.with_name(field))
     roster = read_roster(paths["roster"]) if "roster" in paths else None
     check_columns(choices, roster)
     if "corrections" in paths:
@@ -49,7 +55,11 @@ def uploaded_tables(
 def apply_choices(
     context: TaskContext, content: bytes, stored_book: bytes, choices: StaffChoices
 ) -> Iterator[GradedUpload]:
-    """Yield a stored grading with other choices."""
+    """Yield a stored grading again, with the staff's choices replaced by `choices`.
+
+    `content` is a `LogGrading` and `stored_book` is a `GradeBook`, both as gzipped JSON.
+    `stored_book` is empty if logs were graded and not programs.
+    """
     grading = msgspec.json.decode(gzip.decompress(content), type=LogGrading)
     if grading.sheet is None:
         raise invalid("only a class has choices; if this is one, grade it again")
@@ -66,7 +76,10 @@ def apply_choices(
 
 
 def _with_paths(grading: LogGrading) -> MarkSheet:
-    """Return the sheet with the set that counts for each mark, which release 0.11 did not store."""
+    """Return the grading's mark sheet, filling in which log set counts for each mark.
+
+    Release 0.11 did not store this.
+    """
     assert grading.sheet is not None
     sets = sorted(map(graded_set, _list_uncorrected(grading)), key=lambda s: s.section.total)
     marks = []
@@ -81,7 +94,10 @@ def _with_paths(grading: LogGrading) -> MarkSheet:
 
 
 def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
-    """Return a grading with its final grades, and a page for each student."""
+    """Apply the staff's choices to a grading, and return it in its compressed form for storage.
+
+    The result includes a separate page for each student, which has only that student's grades.
+    """
     pages: dict[str, list[LogSetGrade]] = {}
     if sheet := grading.sheet:
         exports = platform_tables(sheet)
@@ -96,7 +112,9 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
     for shown in grading.sets:
         if shown.page and shown.page != grading.id:
             pages.setdefault(shown.page, []).append(shown)
-    for shown in grading.sets:  # members must not see each other's corrections on the group's page
+    # If a group's members have different grades, its page shows none of them, so that members
+    # cannot see each other's corrections.
+    for shown in grading.sets:
         if (group := shown.uncorrected) and group.page and group.page != shown.page:
             pages.setdefault(group.page, [replace(group, official=None, strict=None, error=_SPLIT)])
     stored = {
@@ -107,13 +125,13 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
 
 
 def graded_set(one: LogSetGrade) -> GradedLogSet:
-    """Return a stored grade as the grader has it."""
+    """Convert a grade from the API's type to the grader's type."""
     details = one.missing, one.notes, one.error, one.maximum, one.verdict
     return GradedLogSet(one.path, one.kind, one.official, one.strict, *details)
 
 
 def _list_uncorrected(grading: LogGrading) -> list[LogSetGrade]:
-    """Return the sets as they were graded, each once, without rows that a correction has added."""
+    """Return each log set's grade before corrections, omitting rows that corrections added."""
     sets = (shown.uncorrected or shown for shown in grading.sets)
     return [*{(graded.path, graded.kind): graded for graded in sets if graded.path}.values()]
 
@@ -133,7 +151,8 @@ def _list_final(grading: LogGrading, book: GradeBook | None) -> Iterator[LogSetG
     for source, final in pairs:
         source = source or LogSetGrade("", None, None, None, (), None, ())
         page = source.page
-        if final.path != source.path:  # only who has the id of the class can compute this one
+        # This page id can only be computed by someone who knows the id of the class.
+        if final.path != source.path:
             page = hashlib.sha256(f"{grading.id} {final.path}".encode()).hexdigest()[:32]
         shown = replace(
             source,

@@ -1,4 +1,7 @@
-"""The points of served code and what to mend next, computed once for each version."""
+"""Grade each saved version of a served node once, and report the result.
+
+A `Standing` is the node's current grade: its points, and the next thing to fix.
+"""
 
 from collections.abc import Callable, Iterator
 from http import HTTPStatus
@@ -18,7 +21,10 @@ from ringscope.server.storage.served_files import ServedFiles
 
 @task("standings")
 def grade_node(context: TaskContext, node: str, membership: str | None) -> Iterator[Standing]:
-    """Yield the standing of the `node`, named with its digest."""
+    """Grade a node with the course's scenarios, and yield its points and the next thing to fix.
+
+    `node` is the node's reference, in the form `name@digest`.
+    """
     try:
         yield standing_of(find_node(node), membership)
     except ScenarioError as error:
@@ -26,19 +32,25 @@ def grade_node(context: TaskContext, node: str, membership: str | None) -> Itera
 
 
 class Standings:
-    """Answers the page and the terminal; whoever asks second waits for the same result."""
+    """Provides the current grades of served nodes to the dashboard and the terminal.
+
+    Each version of a node is graded once, and concurrent callers share the result.
+    """
 
     def __init__(
         self, checks: NodeChecks, confirmations: Confirmations, files: ServedFiles
     ) -> None:
         self._checks, self._confirmations, self._files = checks, confirmations, files
-        self._told: dict[str, str] = {}  # by file, the last version
-        self._provisional: dict[str, Standing] = {}  # by file, what awaits its confirmation
+        # For each file, the version of the node that was last reported.
+        self._told: dict[str, str] = {}
+        # For each file, a reported grade that the course's driver has not confirmed yet.
+        self._provisional: dict[str, Standing] = {}
 
     def of(self, node: str) -> Standing:
-        """Return the standing of a node, named as in `NODE`; raises `ProblemError`.
+        """Return the current grade of a node, which is named as in the `NODE` setting.
 
-        The standing of C++ changes from call to call while its confirmation is pending.
+        The grade of C++ code can change between calls, until the course's driver has confirmed it.
+        Raises `ProblemError` if the node is unknown, solves no assignment, or cannot be graded.
         """
         try:
             code = find_node(node)
@@ -51,7 +63,10 @@ class Standings:
         return self._confirmations.follow(code, membership, live) if live.confirmation else live
 
     def tell(self, say: Callable[[str], object]) -> None:
-        """Say the standing of each named node that was saved or confirmed since the last call."""
+        """Call `say` with the grade of each node that was saved or confirmed since the last call.
+
+        Only nodes that were passed to the server directly are reported, not those in folders.
+        """
         for file in self._files.named():
             is_new = self._told.get(file.name) != file.node
             if not file.node or file.error or not (is_new or file.name in self._provisional):
@@ -61,17 +76,22 @@ class Standings:
             try:
                 lines = self._describe(file.name, self.of(file.node), None if is_new else earlier)
             except OutdatedError:
-                del self._told[file.name]  # the save may be taken back
+                # The user may revert to this version, and it must be reported then.
+                del self._told[file.name]
                 continue
             except ProblemError as error:
-                if error.problem.status == HTTPStatus.NOT_FOUND:  # it solves no assignment
+                # The node is not a solution to an assignment.
+                if error.problem.status == HTTPStatus.NOT_FOUND:
                     continue
                 lines = [f"{file.source} could not be graded. {error.problem.detail}"]
             if lines:
                 say("\n".join(["", *map(escape_unprintable, lines)]))
 
     def _describe(self, file: str, standing: Standing, earlier: Standing | None) -> list[str]:
-        """Return the lines that add something to the `earlier` standing, if that was told."""
+        """Return the lines to print for a grade, omitting what `earlier` has already reported.
+
+        A grade whose confirmation is pending is remembered in `_provisional`.
+        """
         confirmation = standing.confirmation
         if confirmation and confirmation.state == "pending":
             self._provisional[file] = earlier or standing

@@ -1,4 +1,14 @@
-"""Tasks: functions that may run in the server process or in a worker process."""
+"""Tasks: function calls that can run in the server process or in a worker process.
+
+A task is written as a generator function, even if it has only one result:
+
+    @task()
+    def double(context: TaskContext, number: int) -> Iterator[int]:
+        yield 2 * number
+
+Calling `double(21)` computes nothing. It returns a `Task`, which can be passed to `TaskContext.run`
+or `WorkerPool.results`.
+"""
 
 from collections.abc import Callable, Hashable, Iterator
 from copy import copy
@@ -14,10 +24,12 @@ T = TypeVar("T")
 
 
 class TaskContext:
-    """What a task gets from the process in which it runs.
+    """The clock and cache that a process provides to its tasks.
 
-    `now`: returns the time in seconds. `yield_now`: to be called between two steps of long work;
-    yields to other requests, and raises `ClientDisconnectedError` once the client has gone.
+    Attributes:
+        now: Returns the time in seconds. In a worker process this is processor time.
+        yield_now: Long tasks call this between steps. In the server process it lets other requests
+            run, and raises `ClientDisconnectedError` if the client has disconnected.
     """
 
     def __init__(self, now: Callable[[], float], max_cached: int = 1) -> None:
@@ -30,7 +42,10 @@ class TaskContext:
         return key in self._cache
 
     def cached(self, key: Hashable, make: Callable[[], T]) -> T:
-        """Return the value that an earlier task cached under `key`, else that of `make`."""
+        """Return the value cached under `key`. If there is none, call `make` and cache its result.
+
+        When the cache is full, the least recently used value is dropped.
+        """
         value: T = self._cache.pop(key) if key in self._cache else make()
         self._cache[key] = value
         while len(self._cache) > self._max_cached:
@@ -38,21 +53,23 @@ class TaskContext:
         return value
 
     def with_yield(self, yield_now: Callable[[], object]) -> "TaskContext":
-        """Return this context, with the same cache, for a task that calls `yield_now`."""
+        """Return a copy of this context that shares its cache but has another `yield_now`."""
         context = copy(self)
         context.yield_now = yield_now
         return context
 
     def run(self, task: "Task[T]") -> T:
-        """Return the only result of `task`."""
+        """Run a task that yields exactly one result in this process, and return the result."""
         [result] = task.results(self)
         return result
 
 
 class Task(NamedTuple, Generic[T]):
-    """A function and its arguments without the context; made by `task`.
+    """A deferred call of a generator function that has the decorator `@task`.
 
-    `kind`: name of the `TaskKind` that limits it in worker processes.
+    Attributes:
+        arguments: All arguments except the context.
+        kind: The name of the `TaskKind` whose limits apply in a worker process.
     """
 
     function: Callable[..., Iterator[T]]
@@ -60,7 +77,7 @@ class Task(NamedTuple, Generic[T]):
     kind: str
 
     def results(self, context: TaskContext) -> Iterator[T]:
-        """Run the task and yield its results; raises `ProblemError` if it fails."""
+        """Call the task's function with `context`, and return the iterator of its results."""
         results: Iterator[T] = call(self.function, context, self.arguments)
         return results
 
@@ -68,9 +85,10 @@ class Task(NamedTuple, Generic[T]):
 def task(
     kind: str = "runs",
 ) -> Callable[[Callable[Concatenate[TaskContext, P], Iterator[T]]], Callable[P, Task[T]]]:
-    """Decorate a generator function: called without its context, it returns a `Task`.
+    """Return a decorator that makes a generator function return a `Task` instead of running.
 
-    Arguments and results must be types that msgspec can encode.
+    Callers omit the first argument, the context. msgspec must be able to encode the other arguments
+    and the results. `kind` names the `TaskKind` whose limits apply in a worker process.
     """
 
     def decorate(

@@ -4,23 +4,29 @@ from typing import NamedTuple
 
 from ringscope.server.limits import ServerLimits
 
-#: Large runs whose past a comparison reads.
+#: Extra processes for reading past states, because a comparison needs one for each of its runs.
 _COMPARED = 2
-#: Seconds beyond the time of a log grading, for the worker to return what it has by then.
+#: Extra seconds after the time limit of a log grading, in which the worker returns its results.
 _GRACE = 10.0
-#: Seconds for which a student may think; a new process would delay the advice by a second.
+#: How long the grading process is kept between two saves of a student, in seconds. Starting a new
+#: process would delay the advice by a second.
 _BETWEEN_SAVES = 1800.0
 
 
 class TaskKind(NamedTuple):
-    """The limits of one kind of task.
+    """The limits for the worker processes that run one kind of task.
 
-    `does`: completes "the process that …", for messages. `max_processes`: how many run
-    concurrently. `busy_message`: the error when there is no free one after `wait` seconds; `{}`
-    stands for that number. `seconds` of processor time and bytes of `memory` are per process; 0:
-    unlimited. `caches`: the process is kept for a while, since its cache makes the next task about
-    the same run faster. `takes_spare`: it may have the process that was started ahead for a run.
-    `lingers`: seconds for which it is kept longer than other idle processes.
+    Attributes:
+        does: Completes the phrase "the process that ..." in error messages.
+        max_processes: How many of these processes may be busy at the same time.
+        busy_message: The error if no process is free. `{}` is replaced by `max_processes`.
+        wait: How many seconds a task waits for a free process.
+        seconds: The processor time per process, or 0 for no limit.
+        memory: The bytes of memory per process, or 0 for no limit.
+        caches: Whether an idle process is kept, because its cache speeds up the next task about the
+            same run.
+        takes_spare: Whether it may use the spare process that the pool has started in advance.
+        lingers: How many seconds longer than usual an idle process is kept.
     """
 
     does: str
@@ -35,7 +41,7 @@ class TaskKind(NamedTuple):
 
 
 def task_kinds(limits: ServerLimits) -> dict[str, TaskKind]:
-    """Return the kinds by the names that `task` takes; `/metrics` shows these names."""
+    """Return the limits for each kind of task, by the name used in `@task` and in `/metrics`."""
     return {
         "runs": TaskKind("computed it", limits.large, "{} large runs are open already"),
         "looks": TaskKind(
@@ -67,12 +73,12 @@ def task_kinds(limits: ServerLimits) -> dict[str, TaskKind]:
         ),
         "confirmations": TaskKind(
             "ran the course's driver", 1, "{} solution is being confirmed already",
-            takes_spare=False, memory=0,  # as for programs
+            takes_spare=False, memory=0,  # no limit, as for "programs" below
         ),
         "programs": TaskKind(
             "graded them", limits.program_jobs, "programs of {} uploads are being graded already",
             wait=limits.log_wait, seconds=limits.grade_seconds,
-            memory=0,  # programs would inherit it, and sanitizers reserve terabytes
+            memory=0,  # programs would inherit a limit, and sanitizers reserve terabytes
         ),
         "logs": TaskKind(
             "graded them", limits.log_jobs, "logs of {} uploads are being graded already",

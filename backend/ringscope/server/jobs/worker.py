@@ -1,10 +1,10 @@
-"""The program of a worker process: `python -m ringscope.server.jobs.worker`.
+"""The main program of a worker process: `python -m ringscope.server.jobs.worker`.
 
-It runs tasks for the server, see `ringscope.server.jobs.channel`. When the server exits, whatever
-the reason, the socket between them closes and the worker exits.
+It runs the tasks that the server sends, using the protocol in `channel`. If the server exits for
+any reason, the socket between them closes, and the worker exits too.
 
-Its standard error is a pipe from which the server learns why it could not start. Once it has
-started, its errors go to the server's log, which it was given as its standard output.
+At first, standard error is a pipe, from which the server reads the reason if the worker fails to
+start. The server passes its own log as standard output, and `main` redirects errors there.
 """
 
 import logging
@@ -42,7 +42,7 @@ _NO_MEMORY = invalid("this takes more memory than the server allows", "too-large
 
 
 def work(channel: Channel) -> None:
-    """Run the tasks that come over `channel`; raises EOFError when it closes."""
+    """Receive tasks, run them and send back their results. Raises `EOFError` at disconnection."""
     context = TaskContext(time.process_time)
     while True:
         task = decode_task(channel.receive()[1])
@@ -57,7 +57,10 @@ def work(channel: Channel) -> None:
 
 @contextmanager
 def as_problems(task: Task[Any]) -> Iterator[None]:
-    """Raise `ProblemError` for whatever `task` raises in the block."""
+    """Convert exceptions in the `with` block into `ProblemError`, and log unexpected ones.
+
+    Errors that mean a lost connection to the server are not converted. `task` is named in the log.
+    """
     try:
         yield
     except (ProblemError, *_SERVER_GONE):
@@ -74,7 +77,7 @@ def as_problems(task: Task[Any]) -> Iterator[None]:
 
 
 def _exit_with_server() -> None:
-    """End this process when the server has gone; a busy task would notice that only at its end."""
+    """Wait until the server exits, then end this process, even in the middle of a task."""
     processes.wait_for_parent()
     os._exit(1)
 
@@ -83,9 +86,9 @@ def main() -> None:
     """Run tasks until the server closes the socket."""
     os.dup2(1, 2)
     os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
-    for number in KEY_SIGNALS:  # they are meant for the server
+    for number in KEY_SIGNALS:  # Signals such as Ctrl+C are meant for the server.
         signal.signal(number, signal.SIG_IGN)
-    processes.lower_priority()  # requests to the server go first
+    processes.lower_priority()  # The server's requests have priority.
     start_log()
     connection = processes.parent().connection
     threading.Thread(target=_exit_with_server, daemon=True).start()

@@ -1,4 +1,4 @@
-"""Runs tasks: small ones in the server process, others in worker processes."""
+"""Run small tasks in the server process, and all other tasks in worker processes."""
 
 from collections import Counter
 from collections.abc import Callable, Generator
@@ -14,9 +14,9 @@ from ringscope.server.runtime import ClientDisconnectedError, Runtime, always_wa
 
 T = TypeVar("T")
 
-#: Seconds between two looks for a free worker process.
+#: How often a waiting task checks for a free worker process, in seconds.
 _POLL_SECONDS = 0.05
-#: Small runs whose caches are kept in the server process.
+#: How many values the tasks in the server process may cache, such as the checkpoints of a run.
 _MAX_CACHED = 8
 
 
@@ -41,11 +41,16 @@ class WorkerPool:
         wanted: Callable[[], bool] = always_wanted,
         for_guest: bool = False,
     ) -> Generator[T, None, None]:
-        """Run `task` and yield its results while they are `wanted`.
+        """Run `task` and yield its results.
 
-        small: run it in the server process, in time slices. topic: what it is about; a process that
-        caches is kept for the next task with the same topic. Raises `ProblemError` if too many
-        tasks of this kind run already.
+        Raises `ProblemError` if the task fails, or if too many tasks of its kind are running.
+
+        Args:
+            topic: What the task is about, such as a run id. If its kind uses a cache, the worker
+                process is kept for the next task with the same topic.
+            small: Run the task in the server process, in time slices.
+            wanted: The task is aborted when this returns False.
+            for_guest: Whether the task is for a client without the token.
         """
         if small:
             context = self._local.with_yield(self._runtime.time_slice(wanted))
@@ -67,10 +72,11 @@ class WorkerPool:
         wanted: Callable[[], bool] = always_wanted,
         for_guest: bool = False,
     ) -> Worker:
-        """Return the worker that is kept for `topic`, or a new one as soon as there is room.
+        """Return the worker that is kept for `topic`, or else a new worker.
 
-        The caller closes it. Raises `ProblemError` if there is no room after the time that the kind
-        allows. If guests have all places, there is one more for who has the token.
+        The caller must close the worker. If all processes of this kind are busy, this waits for
+        `TaskKind.wait` seconds at most, and then raises `ProblemError`. If guests occupy all of
+        them, a client with the token gets one extra process.
         """
         kind = self._kinds[kind_name]
         deadline = self._runtime.now() + kind.wait
@@ -99,7 +105,7 @@ class WorkerPool:
             self._runtime.sleep(_POLL_SECONDS)
 
     def prepare(self) -> None:
-        """Start a spare process, so that the next large task need not wait for one."""
+        """Start a spare worker process in advance, so that the next task starts faster."""
         self._prepared = self._runtime.now()
         if self._spare is None:
             with suppress(OSError):
@@ -115,7 +121,7 @@ class WorkerPool:
         return spare or start_process()
 
     def end_for(self, topic: str) -> None:
-        """End the idle processes that are kept for `topic`."""
+        """End the idle worker processes that are kept for `topic`, such as a run id."""
         for worker in self._open():
             if topic and worker.topic == topic and not worker.users:
                 worker.close()
@@ -130,7 +136,7 @@ class WorkerPool:
             self._end_spare()
 
     def active_counts(self) -> dict[str, int]:
-        """Return the number of busy processes by name of their kind."""
+        """Return the number of busy worker processes for each kind of task."""
         busy = Counter(id(worker.kind) for worker in self._open() if worker.users)
         return {name: busy[id(kind)] for name, kind in self._kinds.items()}
 

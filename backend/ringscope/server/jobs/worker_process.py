@@ -1,4 +1,4 @@
-"""The server's side of a worker process: starts it, sends it tasks and ends it."""
+"""The server's handle on one worker process: start it, send it tasks, and end it."""
 
 import subprocess
 from collections.abc import Callable, Iterator
@@ -32,7 +32,10 @@ _STANDARD_ERROR = 2
 
 
 class WorkerDiedError(ProblemError):
-    """The worker process has ended, and its state is lost. `reason`: why, without a capital."""
+    """Raised if a worker process has ended, so that its state is lost.
+
+    `reason` explains why. It starts in lower case, so that it can be part of another message.
+    """
 
     def __init__(self, reason: str) -> None:
         problem = conflict(reason, "not-computable").problem
@@ -42,14 +45,14 @@ class WorkerDiedError(ProblemError):
 
 
 class ChildProcess(NamedTuple):
-    """A process that waits for its limits, and then for tasks."""
+    """A started worker process and the channel to it."""
 
     process: "subprocess.Popen[bytes]"
     channel: Channel
 
 
 def start_process() -> ChildProcess:
-    """Start a worker process; raises OSError if the system has no room for one."""
+    """Start a worker process. Raises `OSError` if the system cannot create one."""
     command = python_command("ringscope.server.jobs.worker")
     process, connection = start_connected(
         command, own_group=False, stdout=_STANDARD_ERROR, stderr=subprocess.PIPE
@@ -58,10 +61,13 @@ def start_process() -> ChildProcess:
 
 
 class Worker:
-    """A worker process for tasks of one `kind`; the first task starts it with `start`.
+    """A worker process for one kind of task. The process is started when the first task is sent.
 
-    `topic`: what its tasks are about, such as the id of a run. `users`: how many callers hold it.
-    `used`: when the last one returned it. `of_guest`: it works for a guest.
+    Attributes:
+        topic: What its tasks are about, such as the id of a run.
+        users: How many callers are currently using it.
+        used: The time at which a caller last finished using it.
+        of_guest: Whether it was started for a client without the token.
     """
 
     def __init__(
@@ -75,13 +81,13 @@ class Worker:
         self.of_guest = False
         self._process: subprocess.Popen[bytes] | None = None
         self._channel: Channel | None = None
-        self._ended: str | None = None  # why
+        self._ended: str | None = None  # Why the process ended, or None if it has not.
         self._lock = Lock()
         self._kill = Lock()  # never released, so that only one thread ends the process
 
     @property
     def closed(self) -> bool:
-        """Whether the process has ended, as far as known."""
+        """Whether the worker has been closed, or its process has been found to be dead."""
         return self._ended is not None
 
     @property
@@ -91,15 +97,15 @@ class Worker:
         return self._process.pid
 
     def run(self, task: Task[T], wanted: Callable[[], bool] = always_wanted) -> T:
-        """Return the only result of `task`."""
+        """Run a task that yields exactly one result in the process, and return the result."""
         [result] = self.results(task, wanted)
         return result
 
     def results(self, task: Task[T], wanted: Callable[[], bool] = always_wanted) -> Iterator[T]:
-        """Yield the results of `task`; concurrent calls wait for each other.
+        """Run `task` in the process and yield its results. Concurrent calls run one at a time.
 
-        Raises `WorkerDiedError` if the process ends. The process is killed if the caller does not
-        take all results, or they are not `wanted` any more.
+        Raises `WorkerDiedError` if the process ends. The process is killed if the caller stops
+        iterating early, or if `wanted()` returns False.
         """
         with self._lock:
             complete = False
@@ -113,7 +119,8 @@ class Worker:
                         return
                     if kind == PROBLEM:
                         raise problem_error(msgspec.msgpack.decode(content, type=Problem))
-                    _check_wanted(wanted)  # results that come quickly leave no wait to ask in
+                    # If results arrive quickly, `receive` never waits and never checks this.
+                    _check_wanted(wanted)
                     yield decode_result(task, content)
             except (EOFError, OSError):
                 self.close()
@@ -130,7 +137,11 @@ class Worker:
             raise WorkerDiedError(self._ended)
 
     def close(self, reason: str | None = None) -> None:
-        """Kill the process; callers that wait for results get `reason`, else how it ended."""
+        """Kill the process, unless the worker is already closed.
+
+        Callers that wait for results get a `WorkerDiedError` with `reason`. By default, the reason
+        describes how the process ended.
+        """
         if self._ended is not None:
             return
         self._ended = reason or "its process is ending"
@@ -161,7 +172,7 @@ def _check_wanted(wanted: Callable[[], bool]) -> None:
 
 
 def end_process(process: "subprocess.Popen[bytes]") -> str:
-    """Kill a worker process; return the last line of its errors if it could not even start."""
+    """Kill a worker process, and return the last line of its startup errors, if it had any."""
     process.kill()
     process.wait()
     assert process.stderr is not None
@@ -170,7 +181,7 @@ def end_process(process: "subprocess.Popen[bytes]") -> str:
 
 
 def _end(process: "subprocess.Popen[bytes]", kind: TaskKind) -> str:
-    """Kill a process if it still runs; return how it ended."""
+    """Kill a process if it is still running, and return a phrase that says how it ended."""
     last_words = end_process(process)
     code = process.returncode
     match limit_exceeded(code):

@@ -1,9 +1,13 @@
-"""Sends frames of runs to their viewers, at most 25 per second.
+"""Stream the state of runs to the clients that watch them, without slowing down the server.
 
-A background task for each watched run makes its frames; only the latest snapshot counts. It spends
-at most a quarter of the time on it, and all tasks together less than half, because requests go
-first. Large frames for many viewers are sent less often. A viewer that does not keep up misses
-frames, and gets a full one as soon as it reads again.
+Each watched run has a background task that sends at most 25 frames per second. A frame shows the
+latest tick, so ticks may be skipped. A *full* frame stands alone, while an *incremental* frame
+depends on the previous one. Three rules limit the load:
+
+- Requests have priority. Each task spends at most a quarter of the time on frames, and all tasks
+  together less than half.
+- Frames are sent less often if they are large or have many viewers.
+- A viewer with too many unread messages is skipped, and gets a full frame when it catches up.
 """
 
 import logging
@@ -24,17 +28,18 @@ from ringscope.server.wire import Problem
 
 _log = logging.getLogger(__name__)
 
-#: Seconds between two frames.
+#: The minimum time between two frames of a run, in seconds.
 FRAME_SECONDS = 0.04
-#: After a frame that took t seconds, the next one waits t times the greater of `_PAUSE_FACTOR` and
-#: `_PAUSE_FACTOR_PER_RUN` per watched run.
+#: After a frame that took t seconds to build and send, the pause is at least `_PAUSE_FACTOR` * t,
+#: and at least `_PAUSE_FACTOR_PER_RUN` * t for each watched run.
 _PAUSE_FACTOR, _PAUSE_FACTOR_PER_RUN = 4, 2.5
-#: Bytes per second of the frames of one run, to all its viewers together.
+#: The bandwidth limit for the frames of one run, summed over all its viewers.
 _MAX_BYTES_PER_SECOND = 20_000_000
-#: Seconds between two grades.
+#: The minimum time between two grade updates of a running run, in seconds.
 _GRADE_SECONDS = 1.0
-#: A client with this many unread messages gets no more. Of large frames, in bytes, one is enough.
+#: A client with this many unread messages is skipped until it catches up.
 _MAX_UNREAD = 4
+#: A frame of more bytes than this is only sent to clients that have no unread messages.
 _LARGE_FRAME = 200_000
 
 _BROKEN = internal_error("The server made a mistake with this run; its log says more.").problem
@@ -49,29 +54,37 @@ class ClientSender(Protocol):
         """Send a message to a client."""
 
     def unread(self, client: str) -> int:
-        """Return the number of messages queued for a client."""
+        """Return the number of messages that are still waiting in a client's send queue."""
 
 
-#: What can be watched.
+#: Anything that a client can watch: a live run, or the replay of an uploaded log.
 ViewableRun = Session | ReplayedLog
 
 
 @dataclass(slots=True)
 class _Viewers:
-    """The viewers of one run: `behind` has for each whether it missed a frame. `grade`: the last
-    one that was sent."""
+    """The clients that watch one run.
+
+    Attributes:
+        behind: For each client, whether it has missed a message and needs a full frame.
+        grade: The grade that was last computed, to detect changes.
+        graded_at: The time at which the grade was last checked.
+    """
 
     behind: dict[str, bool] = field(default_factory=dict)
     grade: RunGrade | None = None
     graded_at: float = float("-inf")
 
     def forget_grade(self) -> None:
-        """Let the grade be sent again, soon."""
+        """Make the broadcaster send the grade with the next frame, even if it has not changed."""
         self.grade, self.graded_at = None, float("-inf")
 
 
 class Broadcaster:
-    """Sends each run, found by `find`, to the clients that watch it."""
+    """Sends frames, grades and status changes of runs to the clients that watch them.
+
+    `find` returns the run with a given id, or raises `ProblemError`.
+    """
 
     def __init__(
         self, find: Callable[[str], ViewableRun], sender: ClientSender, runtime: Runtime
@@ -80,15 +93,19 @@ class Broadcaster:
         self._sender = sender
         self._runtime = runtime
         self._viewers: dict[str, _Viewers] = {}
-        self._drawing: set[str] = set()  # runs with a background task
+        self._drawing: set[str] = set()  # The runs that have a background task that sends frames.
 
     # --- viewers ---------------------------------------------------------------------------------
 
     def watch(self, client: str, run: str) -> bytes:
-        """Add a viewer to `run`; return its first frame. Raises `ProblemError`."""
+        """Subscribe `client` to the updates of `run`, and return a full frame as JSON.
+
+        Raises `ProblemError` if the run does not exist or cannot be computed.
+        """
         found = self._find(run)
         frames = found.draw(whole=True)
-        self._send(found, frames)  # the others would miss the changes that this frame contains
+        # Each change is returned only once, so the existing viewers must get these changes too.
+        self._send(found, frames)
         viewers = self._viewers.setdefault(run, _Viewers())
         viewers.behind[client] = False
         viewers.forget_grade()
@@ -98,14 +115,14 @@ class Broadcaster:
         return frames.whole
 
     def unwatch(self, client: str, run: str) -> None:
-        """Remove a viewer from `run`."""
+        """Stop sending updates of `run` to `client`."""
         if viewers := self._viewers.get(run):
             viewers.behind.pop(client, None)
             if not viewers.behind:
                 del self._viewers[run]
 
     def client_disconnected(self, client: str) -> None:
-        """Remove a client from all runs."""
+        """Unsubscribe a client from all runs that it watches."""
         for run in self.runs_watched_by(client):
             self.unwatch(client, run)
 
@@ -114,7 +131,7 @@ class Broadcaster:
         return {run for run, viewers in self._viewers.items() if client in viewers.behind}
 
     def viewers(self) -> set[str]:
-        """Return the clients that watch a run."""
+        """Return the ids of all clients that watch at least one run."""
         return {client for viewers in self._viewers.values() for client in viewers.behind}
 
     def unread(self, client: str) -> int:
@@ -122,7 +139,7 @@ class Broadcaster:
         return self._sender.unread(client)
 
     def is_late(self, client: str) -> bool:
-        """Return whether `client` has too many unread messages to get more."""
+        """Return whether `client` has so many unread messages that it should not be sent more."""
         return self.unread(client) >= _MAX_UNREAD
 
     def has_viewers(self, run: str) -> bool:
@@ -130,7 +147,11 @@ class Broadcaster:
         return run in self._viewers
 
     def run_ended(self, run: str, reason: Problem) -> None:
-        """Send the viewers of `run` the reason why it cannot be watched, and remove them."""
+        """Send the viewers of `run` a `gone` event with the reason, and unsubscribe them.
+
+        This is for a run that was deleted or cannot be shown, not for one that reached its last
+        tick.
+        """
         if viewers := self._viewers.pop(run, None):
             for client in viewers.behind:
                 self._sender.send(client, "gone", msgspec.Raw(_encode(reason)))
@@ -138,7 +159,10 @@ class Broadcaster:
     # --- messages --------------------------------------------------------------------------------
 
     def run_changed(self, session: Session) -> None:
-        """Send the info of a run to its viewers."""
+        """Send the current `RunInfo` of a run to its viewers.
+
+        If the run is not running, its grade is also checked with the next frame.
+        """
         self._send_all(session.id, "run", session.info)
         if session.state != "running" and (viewers := self._viewers.get(session.id)):
             viewers.graded_at = float("-inf")
@@ -158,9 +182,10 @@ class Broadcaster:
         self._drawing.discard(run)
 
     def send_frame(self, run: str) -> float:
-        """Send a frame of `run` if it has changed, and its grade if it is time for that.
+        """Send the viewers of `run` a frame if the run has changed, and the grade if it is due.
 
-        Returns the seconds to wait before the next frame.
+        Returns the number of seconds to wait before the next frame. After an error, the viewers get
+        a `gone` event and are unsubscribed.
         """
         try:
             found = self._find(run)
@@ -175,7 +200,7 @@ class Broadcaster:
         return 0.0
 
     def _send_grade(self, run: ViewableRun) -> None:
-        """Send the grade if it has changed and the last one is old enough."""
+        """Send the grade if it has changed, checking at most once every `_GRADE_SECONDS`."""
         viewers, now = self._viewers.get(run.id), self._runtime.now()
         if viewers is None or now - viewers.graded_at < _GRADE_SECONDS:
             return
@@ -187,7 +212,7 @@ class Broadcaster:
                 self._send_all(run.id, "grade", lambda: grade)
 
     def _draw(self, run: ViewableRun) -> float:
-        """Make and send a frame; return the seconds to wait before the next one."""
+        """Build and send a frame, and return the seconds to wait before the next frame."""
         behind = self._viewers[run.id].behind if self.has_viewers(run.id) else {}
         caught_up = any(missed and not self.is_late(client) for client, missed in behind.items())
         frames = run.draw(whole=caught_up)
@@ -198,7 +223,11 @@ class Broadcaster:
         return max(factor * seconds, size / _MAX_BYTES_PER_SECOND)
 
     def _send(self, run: ViewableRun, frames: EncodedFrames) -> int:
-        """Send each viewer the frame that it needs, unless it is late; return the bytes sent."""
+        """Send the frames to the viewers of `run`, and return the total number of bytes sent.
+
+        A viewer that has missed a frame gets the full frame, and the others get the incremental
+        frame. A viewer with too many unread messages gets nothing.
+        """
         viewers = self._viewers.get(run.id, _Viewers())
         max_unread = 1 if len(frames.changes) > _LARGE_FRAME else _MAX_UNREAD
         sent = 0

@@ -1,4 +1,4 @@
-"""Compares two runs: finds the tick in which they begin to differ by computing both again."""
+"""Compare two runs, computing both again to find the first tick in which their states differ."""
 
 from collections.abc import Callable, Sequence
 from threading import Lock
@@ -22,12 +22,12 @@ from ringscope.server.runs.session import Session
 from ringscope.server.runs.tasks import hashes_at, measure, outcome_at
 from ringscope.simulation.inputs import RunInputs
 
-#: Seconds that a comparison waits for the one before it.
+#: How long a comparison waits for the previous comparison to finish, in seconds.
 _MAX_WAIT = 20.0
 
 
 class Comparer:
-    """Runs one comparison at a time."""
+    """Compares runs. Calls of `compare` are expensive, so only one executes at a time."""
 
     def __init__(self, workers: WorkerPool) -> None:
         self._workers = workers
@@ -36,10 +36,11 @@ class Comparer:
     def compare(self, a: Session, b: Session, wanted: Callable[[], bool]) -> Comparison:
         """Compare two runs up to the last tick that both have reached.
 
-        Raises `ProblemError` if another comparison takes too long.
+        The comparison is aborted when `wanted()` returns False. Raises `ProblemError` if the wait
+        for another comparison times out, or if a worker process dies.
         """
         until = min(a.tick, b.tick)
-        # Read first: large runs may leave memory while they are computed again.
+        # Read the sessions first, because a large run may be unloaded during the slow part below.
         side_a, side_b = _side(a, until), _side(b, until)
         both = a.inputs.truncated(until), b.inputs.truncated(until)
         settings = changed_settings(*((inputs.scenario, inputs.seed) for inputs in both))
@@ -66,9 +67,11 @@ class Comparer:
     def without_actions(
         self, session: Session, since: int, until: int, wanted: Callable[[], bool]
     ) -> Comparison:
-        """Compare a run (b) with itself without the actions injected from `since` on (a).
+        """Show the effect of the actions that were injected into a run in tick `since` or later.
 
-        The result has no measures, and `differ_at` is the snapshot after the first such action.
+        Side `a` of the result is the run without these actions, and side `b` is the actual run,
+        both up to tick `until`. The result has no measures. States are not compared, so `differ_at`
+        is simply the tick after the first of these actions.
         """
         side_b, other = _side(session, until), session.inputs.truncated(since)
         [(history, grade)] = session.run_query(outcome_at(other, until), wanted)
@@ -87,7 +90,7 @@ class Comparer:
         ticks: Sequence[int],
         wanted: Callable[[], bool],
     ) -> int | None:
-        """Return the first of `ticks` after which the states differ, None if they never do."""
+        """Return the first of `ticks` at which the two runs have different states, or None."""
         if not ticks:
             return None
         a_hashes, b_hashes = (
@@ -105,9 +108,10 @@ class Comparer:
 
 
 def _candidate_ticks(a: RunInputs, b: RunInputs, until: int) -> list[int]:
-    """Return the numbers of ticks after which two runs with equal settings may begin to differ.
+    """Return the ticks at which the states of two runs with equal settings may first differ.
 
-    Their states stay equal until one of them has an action that the other has not.
+    Runs are deterministic, so they can only diverge right after a tick in which their actions
+    differ.
     """
     actions = (all_actions(inputs.scenario, inputs.actions) for inputs in (a, b))
     return [tick + 1 for tick in divergence_ticks(*actions) if tick < until]

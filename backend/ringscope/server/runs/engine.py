@@ -1,7 +1,7 @@
-"""Tasks that drive a live run: advance it, make its frames, and read its current state.
+"""Tasks that operate on the engine of a live run: advance it, build frames, and read its state.
 
-They share an engine, which `begin` creates in the server process or, for a large run, in a worker
-process of its own.
+`begin` creates the engine and caches it in the `TaskContext`, where the other tasks find it. The
+context belongs to one run. It is in the server process or, for a large run, in a worker process.
 """
 
 from collections.abc import Iterator, Sequence
@@ -21,7 +21,7 @@ _json = msgspec.json.Encoder().encode
 
 
 class _LiveEngine(RunEngine):
-    """The engine of a run that viewers may watch."""
+    """A `RunEngine` that also builds frames for viewers and reports what nodes print."""
 
     def __init__(self, inputs: RunInputs, run: str) -> None:
         super().__init__(inputs, run)
@@ -31,16 +31,20 @@ class _LiveEngine(RunEngine):
 
 @task()
 def begin(context: TaskContext, inputs: RunInputs, run: str) -> Iterator[None]:
-    """Create the engine of `run`, which the next tasks use."""
+    """Create the engine of a run and cache it in `context` for the other tasks of this module."""
     context.cached(_LiveEngine, lambda: _LiveEngine(inputs, run))
     yield None
 
 
 class AdvanceResult(msgspec.Struct, frozen=True):
-    """The live tick, the time that computing took, and the error that broke the run, if any.
+    """The result of the task `advance`.
 
-    `quiet_ticks`: ticks since the last mark. `node_failure`: the run's first exception of a user's
-    node, if the last of these ticks had it.
+    Attributes:
+        tick: The total number of ticks that the run has computed.
+        seconds: How long the task took to compute its ticks.
+        error: Why a tick failed, or None. After an error, the run cannot continue.
+        quiet_ticks: The number of ticks since the last notable event (a mark on the timeline).
+        node_failure: The run's first exception in a user's node, if the last tick raised it.
     """
 
     tick: int
@@ -54,9 +58,10 @@ class AdvanceResult(msgspec.Struct, frozen=True):
 def advance(
     context: TaskContext, ticks: int, seconds: float, lines: Sequence[str] = ()
 ) -> Iterator[AdvanceResult]:
-    """Compute at most `ticks` ticks, and start none after `seconds`.
+    """Inject the actions in `lines`, and then compute up to `ticks` ticks.
 
-    lines: actions that are injected first.
+    The task stops early when `seconds` have passed, when a tick fails, or when a user's node raises
+    its first exception. The time is checked between batches of ticks, so it can be exceeded.
     """
     engine = _engine(context)
     for line in lines:
@@ -68,7 +73,9 @@ def advance(
     while not (error or failure) and engine.cluster.tick < end and now - began < seconds:
         error = engine.advance(min(end, engine.cluster.tick + max_ticks))
         if engine.cluster.scenario.code is None:
-            max_ticks *= 2  # about as many as all before, so they take about as long
+            # Each batch is about as long as all earlier batches together, so it should at most
+            # double the elapsed time.
+            max_ticks *= 2
         elif engine.node_failure and not had_failed:
             failure = engine.node_failure.text
         now = context.now()
@@ -77,7 +84,7 @@ def advance(
 
 @task()
 def draw(context: TaskContext, state: RunState, whole: bool = False) -> Iterator[EncodedFrames]:
-    """Return the changes since the last frame and, if `whole`, a full frame."""
+    """Yield the encoded changes since the last frame and, if `whole` is true, a full frame too."""
     frames, began = _engine(context).frames, context.now()
     frame = frames.changes(state, began)
     changes = b"" if frame is None else _json(frame)
@@ -87,31 +94,34 @@ def draw(context: TaskContext, state: RunState, whole: bool = False) -> Iterator
 
 @task()
 def snapshot(context: TaskContext) -> Iterator[bytes]:
-    """Return the current state as JSON."""
+    """Yield a `Snapshot` of the cluster's current state, as JSON."""
     yield _json(_engine(context).cluster.snapshot())
 
 
 @task()
 def current_state_hash(context: TaskContext) -> Iterator[str]:
-    """Return the hash of the current state."""
+    """Yield a hash of the cluster's current state."""
     yield state_hash(_engine(context).cluster)
 
 
 @task()
 def history(context: TaskContext) -> Iterator[History]:
-    """Return the history so far."""
+    """Yield the history of the run up to its current tick."""
     yield _engine(context).history()
 
 
 @task()
 def consistency(context: TaskContext, tick: int, key: str | None) -> Iterator[KeyHistories]:
-    """Return the histories of keys after `tick` ticks; see `RunEngine.keys`."""
+    """Yield the operations on each key up to `tick`, and whether they are linearizable.
+
+    The number of keys is limited. `key` comes first, followed by the keys with the worst results.
+    """
     yield _engine(context).keys(tick, key, yield_now=context.yield_now)
 
 
 @task()
 def grade(context: TaskContext, tick: int, injected: bool) -> Iterator[RunGrade]:
-    """Return the grade after `tick` ticks; see `RunEngine.grade`."""
+    """Yield the grade after `tick` ticks. `injected` is true if the run has injected actions."""
     yield _engine(context).grade(tick, injected)
 
 

@@ -1,4 +1,4 @@
-"""Frames: what the viewers of a run are sent."""
+"""Build frames, the messages that carry the state of a run to its viewers."""
 
 import msgspec
 from msgspec.structs import replace
@@ -8,16 +8,19 @@ from ringscope.runs.info import RunState
 from ringscope.server.wire import Frame
 from ringscope.simulation.cluster import Cluster
 
-#: Heartbeat ages that take more bytes are sent only once per `_AGES_SECONDS`.
+#: The matrix of heartbeat ages grows with the square of the number of peers. If it is larger than
+#: this, incremental frames include it only once every `_AGES_SECONDS`.
 _MAX_AGES_BYTES = 40_000
 _AGES_SECONDS = 1.0
 
 
 class EncodedFrames(msgspec.Struct, frozen=True):
-    """Frames as JSON, empty if there is none; encoding them took `seconds`.
+    """An incremental frame and a full frame of the same moment, as JSON.
 
-    `changes`: what changed since the last frame. `whole`: a full frame, which the next changes
-    follow.
+    Attributes:
+        changes: The incremental frame, or empty bytes if nothing has changed.
+        whole: The full frame, or empty bytes if it was not requested.
+        seconds: How long it took to build and encode the frames.
     """
 
     changes: bytes
@@ -26,7 +29,7 @@ class EncodedFrames(msgspec.Struct, frozen=True):
 
 
 class FrameBuilder:
-    """Makes the frames of `run`; remembers what the last one contained."""
+    """Builds the frames of one run. It remembers the last frame in order to find the changes."""
 
     def __init__(self, run: str, cluster: Cluster, history_builder: HistoryBuilder) -> None:
         self._run = run
@@ -38,7 +41,10 @@ class FrameBuilder:
         self._ages_at = float("-inf")
 
     def changes(self, state: RunState, now: float) -> Frame | None:
-        """Return what changed since the last frame, None if nothing did; `now` in seconds."""
+        """Return an incremental frame, or None if the tick and `state` are the same as last time.
+
+        Each change is returned only once. `now` is the current time in seconds.
+        """
         current = (self._cluster.tick, state)
         if self._last == current:
             return None
@@ -57,6 +63,10 @@ class FrameBuilder:
         return Frame(self._run, self._number, False, state, snapshot, history)
 
     def full(self, state: RunState) -> Frame:
-        """Return a frame with everything, which the next changes follow."""
+        """Return a frame with the complete state and history.
+
+        It has the same sequence number as the last incremental frame, so the next one can follow
+        it.
+        """
         snapshot = self._cluster.snapshot()
         return Frame(self._run, self._number, True, state, snapshot, self._history_builder.full())

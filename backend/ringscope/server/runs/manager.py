@@ -1,7 +1,8 @@
-"""All runs of a server: live ones in memory, and stored ones.
+"""Manage all runs of a server, both in memory and in the database.
 
-A stored run is restored when it is first needed, by computing it again up to the tick that it had
-reached. When the database is full, the client that has started the most runs loses its oldest.
+The database holds only the inputs and the progress of a run. When a run is needed that is not in
+memory, it is *restored*: computed again up to the tick that it had reached. When the limit of
+stored runs is reached, the client with the most runs loses its oldest idle run.
 """
 
 from collections import Counter
@@ -33,20 +34,24 @@ from ringscope.server.wire import Problem
 
 
 class RunPublisher(Protocol):
-    """Informs the viewers of runs."""
+    """The interface through which `RunManager` notifies the clients that watch a run."""
 
     def run_changed(self, session: Session) -> None:
-        """Publish the info of a run."""
+        """Send the current `RunInfo` of a run to its viewers."""
 
     def has_viewers(self, run: str) -> bool:
         """Return whether a run has viewers."""
 
     def run_ended(self, run: str, reason: Problem) -> None:
-        """Publish that a run cannot be watched any more."""
+        """Notify the viewers of a run that it can no longer be watched, and why."""
 
 
 class RunManager:
-    """Starts, finds, lists and deletes runs; stores and publishes what changes in its sessions."""
+    """Starts, finds, lists and deletes runs.
+
+    The manager is also the `SessionListener` of all sessions. It saves their changes in the
+    database and passes them on to `publisher`.
+    """
 
     def __init__(
         self, storage: Storage, workers: WorkerPool, limits: ServerLimits, runtime: Runtime
@@ -56,8 +61,10 @@ class RunManager:
         self._limits = limits
         self._runtime = runtime
         self._sessions = SessionPool(limits, runtime, self._has_viewers, self.on_progress)
-        self._restoring: dict[str, Lock] = {}  # by run id
-        self._clients: dict[str, str] = {}  # that started each run since the server started
+        # A lock for each run id, so that concurrent requests restore a run only once.
+        self._restoring: dict[str, Lock] = {}
+        # For each run id, the client that started the run. This is lost at a restart.
+        self._clients: dict[str, str] = {}
         self._replays = ReplayCache(storage.logs, limits, runtime)
         self.publisher: RunPublisher | None = None
 
@@ -67,11 +74,18 @@ class RunManager:
     # --- reading ---------------------------------------------------------------------------------
 
     def all(self, guest: str = "") -> list[RunInfo]:
-        """Return all runs but those of other guests than `guest`, newest first, without texts."""
+        """Return the runs that a client may see, newest first, without their scenario texts.
+
+        These are the runs started with the token, and the runs of the guest whose key is `guest`.
+        """
         return self._infos(run for run in self._storage.runs() if run.owner in ("", guest))
 
     def family(self, run: str, guest: str = "") -> list[RunInfo]:
-        """Return a run with its relatives, without texts: the root, then all branches by age."""
+        """Return the tree of branches that `run` belongs to, oldest first, without scenario texts.
+
+        `guest` is the caller's guest key. Branches of other guests are left out, unless `run` is or
+        descends from one of their runs.
+        """
         if is_replay(run):
             return [self._replays.find(run).info()]
         self._stored(run)
@@ -81,11 +95,14 @@ class RunManager:
         infos, yield_now = [], self._runtime.time_slice()
         for run in runs:
             infos.append(self._info(run, with_text=False))
-            yield_now()  # after a restart, each scenario is parsed again
+            yield_now()  # This loop is slow after a restart, when each scenario is parsed again.
         return infos
 
     def info(self, run: str) -> RunInfo:
-        """Return the info of a run or replay, without restoring it; raises `ProblemError`."""
+        """Return the settings and progress of a run or a log replay, without restoring the run.
+
+        Raises `ProblemError` if it does not exist.
+        """
         return self._replays.find(run).info() if is_replay(run) else self._info(self._stored(run))
 
     def _info(self, run: StoredRun, with_text: bool = True) -> RunInfo:
@@ -93,13 +110,17 @@ class RunManager:
         return run.info(with_text) if session is None else session.info(with_text)
 
     def get_viewable(self, run: str) -> Session | ReplayedLog:
-        """Return a run or a replay to watch; raises `ProblemError` if it does not exist."""
+        """Return the session of a run, or the replay of an uploaded log, depending on the id.
+
+        Raises `ProblemError` if it does not exist.
+        """
         return self._replays.find(run) if is_replay(run) else self.find(run)
 
     def find(self, run: str) -> Session:
-        """Return the session of a run, restored if necessary.
+        """Return the session of a run. If the run is not in memory, compute it again first.
 
-        Raises `ProblemError` if the run does not exist, or is a replay, which has no session.
+        Raises `ProblemError` if the run does not exist, cannot be computed, or is the replay of a
+        log.
         """
         if session := self._sessions.use(run):
             return session
@@ -112,12 +133,14 @@ class RunManager:
         return session
 
     def grade(self, run: str, tick: int | None = None) -> RunGrade:
-        """Return the grade of a run after `tick` ticks, None for now."""
+        """Return the grade of a run after `tick` ticks, or its current grade if `tick` is None."""
         if tick is None and self._sessions.get(run) is None:
-            stored = self._storage.grade(run)  # of a run that has ended
+            stored = self._storage.grade(run)  # Only finished runs have a stored grade.
             if stored and stored.verdict:
                 return stored
-            if stored:  # by a release that had no verdict; its code may be gone
+            # An older release stored this grade without a verdict. Computing the verdict can fail,
+            # because the run's code may no longer exist.
+            if stored:
                 with suppress(ProblemError):
                     return replace(stored, verdict=self.get_viewable(run).grade().verdict)
                 return stored
@@ -132,7 +155,7 @@ class RunManager:
         return stored
 
     def states(self) -> list[RunState]:
-        """Return the state of every run in memory."""
+        """Return the status, such as "running" or "paused", of every run in memory."""
         return self._sessions.states()
 
     @property
@@ -143,7 +166,10 @@ class RunManager:
     # --- changing --------------------------------------------------------------------------------
 
     def start(self, run: StoredRun, paused: bool = False, client: str = "") -> Session:
-        """Start a new run: compute it up to its tick, and resume it unless `paused`."""
+        """Store a new run, compute it up to `run.tick`, and let it continue unless `paused`.
+
+        `client` is the address of the caller. It is used to count the stored runs of each client.
+        """
         check_code(run.inputs.scenario, trusted=not run.owner)
         if run.parent is not None:
             self._check_reached(self._stored(run.parent), run.forked_at)
@@ -166,10 +192,15 @@ class RunManager:
         owner: str = "",
         ticks: int = 0,
     ) -> Session:
-        """Start a new run that equals `run` up to `tick`, and is paused there.
+        """Create a new run that shares its first `tick` ticks with `run`, and is paused there.
 
-        It has no actions that were injected in `tick` or later; then `line` is injected, if given.
-        It lasts at least `ticks` ticks.
+        The branch does not inherit actions that were injected in `tick` or later.
+
+        Args:
+            line: Actions to inject into the branch at `tick`, if any.
+            client: The address of the caller.
+            owner: The caller's guest key, or an empty string for a client with the token.
+            ticks: The minimum length of the branch, which lets it continue past the parent's end.
         """
         parent = self._stored(run)
         check_code(parent.inputs.scenario, trusted=not owner)
@@ -187,7 +218,8 @@ class RunManager:
             owner=owner, of_lesson=False,
         )  # fmt: skip
         if line:
-            self._limits.parse_actions(stored.inputs, line, tick)  # or an invalid one leaves a run
+            # Validate the actions first, so that an invalid action does not leave a run behind.
+            self._limits.parse_actions(stored.inputs, line, tick)
         session = self._create(stored, client)
         if line:
             self.act(session, line)
@@ -201,21 +233,27 @@ class RunManager:
         return self.info(run)
 
     def resume(self, session: Session) -> None:
-        """Resume a run; raises `ProblemError` if too many advance."""
+        """Let a run advance in the background. An unwatched run may be paused to free capacity.
+
+        Raises `ProblemError` if the run is finished or broken, or if too many runs are advancing.
+        """
         self._sessions.make_room_to_advance(session)
         session.resume()
 
     def step(self, session: Session, ticks: int = 1) -> None:
-        """Advance a run by `ticks`, then pause it; raises `ProblemError` if too many advance."""
+        """Advance a run by `ticks` ticks and leave it paused.
+
+        Raises `ProblemError` if the run is finished or broken, or if too many runs are advancing.
+        """
         self._sessions.make_room_to_advance(session)
         session.step(ticks)
 
     def act(self, session: Session, line: str | list[str]) -> None:
-        """Inject one action or several."""
+        """Inject one or more actions, such as `FAIL 3`, into the next tick of a run."""
         session.act(line, self._limits)
 
     def delete(self, run: str) -> None:
-        """Stop and delete a run; its parent becomes the parent of its branches."""
+        """Stop and delete a run. Its branches become branches of its parent."""
         self._stored(run)
         self._sessions.remove(run)
         branches = [one.id for one in self._storage.runs() if one.parent == run]
@@ -232,23 +270,26 @@ class RunManager:
         self._sessions.cleanup()
 
     def close(self) -> None:
-        """Store the progress of all runs and stop them; to be called before the storage closes."""
+        """Save the progress of all runs and stop them. Call this before closing the storage."""
         self._sessions.close()
 
     # --- `SessionListener` -----------------------------------------------------------------------
 
     def on_progress(self, session: Session) -> None:
-        """Store the progress of `session`, unless it was deleted meanwhile."""
+        """Save the progress of `session`, unless it has already been deleted or unloaded."""
         if self._sessions.get(session.id) is session:
             self._storage.update_run(session.stored)
 
     def on_change(self, session: Session) -> None:
-        """Store and publish a change of `session`, unless it was deleted meanwhile."""
+        """Save the changed `session` and notify its viewers, unless it was deleted or unloaded.
+
+        If the run has finished, its grade is saved too.
+        """
         if self._sessions.get(session.id) is not session:
             return
         self.on_progress(session)
         if session.state == "finished":
-            with suppress(StorageFullError):  # it can be computed again
+            with suppress(StorageFullError):  # The grade can be computed again later.
                 self._storage.save_grade(session.grade())
         if self.publisher:
             self.publisher.run_changed(session)
@@ -258,11 +299,11 @@ class RunManager:
         self._storage.add_action(session.id, number, line)
 
     def on_undo(self, session: Session, number: int) -> None:
-        """Delete an injected action that was undone."""
+        """Delete an injected action from the database after it was undone."""
         self._storage.delete_action(session.id, number)
 
     def _update_metadata(self, run: str) -> None:
-        """Give the session of a run, if there is one, the stored label and parent."""
+        """If the run is in memory, reload its label and parent, and notify its viewers."""
         if session := self._sessions.get(run):
             session.update_metadata(self._stored(run))
             if self.publisher:
@@ -271,7 +312,7 @@ class RunManager:
     # --- opening ---------------------------------------------------------------------------------
 
     def _create(self, stored: StoredRun, client: str) -> Session:
-        """Store a new run, and return its session."""
+        """Compute a new run up to its tick, store it, and add its session to the pool."""
         session = self._open(stored, stored.parent)
         try:
             self._make_room_in_storage(stored)
@@ -285,9 +326,11 @@ class RunManager:
         return session
 
     def _open(self, stored: StoredRun, required: str | None) -> Session:
-        """Return a session at the tick of `stored`.
+        """Create a session and compute it up to `stored.tick`.
 
-        Raises `ProblemError` if that is impossible, or if the run `required` is deleted meanwhile.
+        `required` is the id of a run that must still exist afterwards: the run itself when it is
+        restored, or the parent of a new branch. Raises `ProblemError` if that run is deleted in the
+        meantime, or if the session cannot be created.
         """
         try:
             with self._sessions.reserve(is_large(stored.inputs)):
@@ -312,9 +355,10 @@ class RunManager:
         return session
 
     def _make_room_in_storage(self, new: StoredRun) -> None:
-        """Delete idle runs until there is room for a new one, but not its parent.
+        """Delete idle runs until `new` fits within the limit of stored runs.
 
-        Guests have room of their own, so they never displace a run that was started with the token.
+        The client with the most runs loses its oldest run first. The parent of `new` is kept. Runs
+        of guests are counted separately, so they never displace a run started with the token.
         """
         clients = {
             run.id: run.owner or self._clients.get(run.id, "")

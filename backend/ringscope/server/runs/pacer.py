@@ -1,21 +1,22 @@
-"""How many ticks of a live run are due."""
+"""Decide when a live run should compute its next ticks, so that viewers can follow it."""
 
-#: Ticks that could not be computed in time are made up for at most this many seconds.
+#: A run that falls behind schedule catches up on at most this many seconds' worth of ticks.
 _MAX_DEBT = 0.1
-#: Bounds of a pause, in seconds: a shorter one is not worth it, and a new speed is noticed after
-#: the longest.
+#: The shortest and longest sleep, in seconds. A shorter sleep is not worth its overhead, and a
+#: longer one would delay the reaction to a change of speed.
 _MIN_PAUSE, _MAX_PAUSE = 0.0005, 0.05
-#: This many ticks after the last mark, a run has the speed that was set; before, it is up to
-#: `MAX_PACE` times slower, and later as many times faster.  The page replays at the same pace.
+#: A run has exactly the requested speed this many ticks after its last notable event (mark). It is
+#: slower before that and faster afterwards. The dashboard uses the same rule for playback.
 USUAL_QUIET_TICKS = 20
+#: The largest factor by which a run is slower or faster than the requested speed.
 MAX_PACE = 7
 
 
 class Pacer:
-    """Spreads ticks over time: about `speed` per second, or as fast as possible when it is 0.
+    """Schedules the ticks of a run at about `speed` per second, or without limit if `speed` is 0.
 
-    Ticks pass more slowly where something happens, so that viewers can follow, and faster the
-    longer nothing does.
+    The run slows down after a notable event, so that viewers can follow, and speeds up while
+    nothing happens. All `now` arguments are the current time in seconds.
     """
 
     def __init__(self, speed: float, now: float) -> None:
@@ -25,17 +26,20 @@ class Pacer:
 
     @property
     def speed(self) -> float:
-        """The speed that was set, in ticks per second; 0: as fast as possible."""
+        """The requested speed in ticks per second, where 0 means as fast as possible."""
         return self._set_speed
 
     def restart(self, now: float, speed: float | None = None) -> None:
-        """Start again at `now` with no ticks due, and with a new `speed` unless it is None."""
+        """Restart the schedule at time `now` with no ticks due, at a new `speed` if given."""
         self._set_speed = self._speed = self._set_speed if speed is None else speed
         self._since = now
         self._done = 0
 
     def adapt_to(self, now: float, quiet_ticks: int) -> None:
-        """Adapt the speed to a run whose last mark is `quiet_ticks` ticks ago."""
+        """Adjust the speed so that uneventful phases of the run pass faster.
+
+        `quiet_ticks` is the number of ticks since the last notable event (a mark on the timeline).
+        """
         factor = min(MAX_PACE, max(1 / MAX_PACE, quiet_ticks / USUAL_QUIET_TICKS))
         speed = self._set_speed * factor
         if speed != self._speed:
@@ -43,7 +47,10 @@ class Pacer:
             self._speed = speed
 
     def due(self, now: float) -> int | None:
-        """Return how many ticks are due, None for as many as possible."""
+        """Return how many ticks should be computed now, or None if the speed is unlimited.
+
+        If the run is far behind schedule, most of the backlog is dropped.
+        """
         if self._speed == 0:
             return None
         due = int((now - self._since) * self._speed) - self._done
@@ -54,11 +61,11 @@ class Pacer:
         return max(0, due)
 
     def count(self, ticks: int) -> None:
-        """Count `ticks` as computed."""
+        """Record that `ticks` more ticks have been computed."""
         self._done += ticks
 
     def wait(self, now: float) -> float:
-        """Return the seconds to sleep until the next tick is due."""
+        """Return how many seconds to sleep before the next tick, but at most `_MAX_PAUSE`."""
         if self._speed == 0:
             return 0.0
         left = self._since + (self._done + 1) / self._speed - now

@@ -1,4 +1,4 @@
-"""Replays: uploaded logs that are watched like runs."""
+"""Show an uploaded log in the dashboard as a finished, read-only run, called a *replay*."""
 
 from collections.abc import Iterator
 
@@ -24,7 +24,7 @@ _json = msgspec.json.Encoder().encode
 
 
 class ReplayedLog:
-    """The replay of a log; has what viewers need of a `Session`."""
+    """An uploaded log, presented as a finished run with the read-only methods of a `Session`."""
 
     large = False
     state: RunState = "finished"
@@ -38,7 +38,7 @@ class ReplayedLog:
 
     @property
     def tick(self) -> int:
-        """The last tick."""
+        """The number of ticks that the log covers."""
         return self._replay.run.ticks
 
     @property
@@ -47,7 +47,7 @@ class ReplayedLog:
         return self._replay.history
 
     def info(self) -> RunInfo:
-        """Return what the page shows of the replay as a whole."""
+        """Return a `RunInfo` for the replay, with placeholders for settings that a log lacks."""
         run = self._stored.run
         return RunInfo(
             id=self.id, name=run.name, scenario="", seed=0, peers=run.peers, tick=run.ticks,
@@ -58,7 +58,7 @@ class ReplayedLog:
         )  # fmt: skip
 
     def snapshot(self, tick: int | None = None) -> bytes:
-        """Return the state after `tick` ticks, None for the last, as JSON."""
+        """Return the state after `tick` ticks as JSON, or the final state if `tick` is None."""
         return _json(self._snapshot(tick))
 
     def _snapshot(self, tick: int | None = None) -> Snapshot:
@@ -69,17 +69,20 @@ class ReplayedLog:
         return self._replay.snapshot(tick)
 
     def story(self) -> Iterator[bytes]:
-        """Yield the story of the log as one line of JSON."""
+        """Yield the log's story, a sequence of scenes with captions, as one line of JSON."""
         run, grade = self._stored.run, self._stored.grade
         checks = [*grade.mp1.checks, *grade.mp2.checks]
         yield _json(build_log_story(run.events, run.replicas, run.name, checks)) + b"\n"
 
     def grade(self, tick: int | None = None) -> RunGrade:
-        """Return the grade of the whole log, at any tick."""
+        """Return the grade of the whole log. `tick` is ignored."""
         return self._grade
 
     def draw(self, whole: bool = False) -> EncodedFrames:
-        """Return a full frame if `whole`; there are never changes."""
+        """Return a full frame if `whole` is true, and otherwise an empty result.
+
+        A replay never changes, so it has no incremental frames.
+        """
         if not whole:
             return EncodedFrames(b"", b"", 0.0)
         frame = Frame(self.id, 0, True, self.state, self._snapshot(), self._replay.history)
@@ -87,7 +90,7 @@ class ReplayedLog:
 
 
 class ReplayCache:
-    """Finds replays, and keeps the last ones in memory."""
+    """Loads replays of logs from the database, and keeps the most recently used in memory."""
 
     def __init__(self, storage: LogStorage, limits: ServerLimits, runtime: Runtime) -> None:
         self._storage = storage
@@ -96,7 +99,7 @@ class ReplayCache:
         self._recent: dict[str, ReplayedLog] = {}
 
     def find(self, run: str) -> ReplayedLog:
-        """Return a replay; raises `ProblemError` if it does not exist."""
+        """Return the replay with the id `run`. Raises `ProblemError` if it does not exist."""
         if not self._storage.has(run):
             self._recent.pop(run, None)
             raise not_found(
@@ -110,14 +113,17 @@ class ReplayCache:
         return found
 
     def read_only_error(self, run: str) -> ProblemError:
-        """Return the error for a change of a replay; raises `ProblemError` if it does not exist."""
+        """Return the error for an attempt to change a replay.
+
+        Raises a different `ProblemError` if the replay does not exist.
+        """
         self.find(run)
         return conflict(f"run {run} is the replay of a log and can only be looked at", "log-replay")
 
     def _load(self, run: str) -> ReplayedLog:
         try:
             stored = self._storage.replay(run)
-        except msgspec.DecodeError:  # stored by an older version, in another form
+        except msgspec.DecodeError:  # An older release stored it in a different format.
             raise conflict(f"the log of {run} has to be graded again", "not-computable") from None
         if stored is None:
             raise not_found(f"there is no replay {run[:64]!r}", "unknown-run")

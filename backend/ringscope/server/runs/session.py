@@ -1,8 +1,17 @@
-"""A session: a live run, which advances in the background while viewers watch it.
+"""A session is a run in memory, which advances in the background while clients watch it.
 
-It knows neither sockets nor eventlet, nor where its run is computed: the tasks in `engine` run in
-the server process or, for a large run, in a worker process. Between two time slices it yields to
-other requests. Tests give it virtual time.
+`Session.resume` spawns a background task, which is a greenlet under eventlet. The task repeats
+these steps until the run is paused, finished or broken:
+
+1. Get the number of ticks that are due from the `Pacer`.
+2. Pass any newly injected actions to the engine, and compute a short batch of ticks.
+3. About once per second, let the `SessionListener` save the progress.
+4. Sleep until the next tick is due, which lets requests run.
+
+The session sends nothing to clients itself. The `Broadcaster` calls `draw` whenever it needs a
+frame. The simulation is only reached through the tasks in `engine`, which run in the server process
+or, for a large run, in a worker process. Time and scheduling come from a `Runtime`, so tests can
+use a virtual clock.
 """
 
 import logging
@@ -32,36 +41,43 @@ _log = logging.getLogger(__name__)
 
 T = TypeVar("T")
 
-#: Seconds of work in one task for a worker process: other tasks for the same run wait as long.
+#: The target duration of one batch of ticks in a worker process, in seconds. Other tasks for the
+#: same run, such as building a frame, have to wait for the batch.
 _TASK_SECONDS = 0.02
 #: Seconds between two calls of `SessionListener.on_progress`.
 _PROGRESS_SECONDS = 1.0
 
 
 class SessionListener(Protocol):
-    """Stores and publishes what changes in sessions."""
+    """Receives the changes of a session, in order to save them and to notify viewers."""
 
     def on_progress(self, session: "Session") -> None:
         """Called about once a second while the run advances."""
 
     def on_change(self, session: "Session") -> None:
-        """Called when state, speed or injected actions have changed."""
+        """Called after a step, and when the run's status, speed or injected actions change."""
 
     def on_action(self, session: "Session", number: int, line: str) -> None:
-        """Called before the injected action `number`, counted from 0, takes effect."""
+        """Called before an injected action takes effect. `number` is its index, from 0."""
 
     def on_undo(self, session: "Session", number: int) -> None:
-        """Called when the injected action `number`, the last one, has been undone."""
+        """Called after the last injected action has been undone. `number` was its index."""
 
 
 class Session:
-    """The run `stored`, from its first tick; `restore` computes it up to a later one.
+    """A run in memory, which can be advanced, paused, inspected and given new actions.
 
-    `tick` is the live tick. Of a large run it counts the ticks that its worker has been told to
-    compute, so that an action injected meanwhile gets the first tick after them.
+    A new session is at tick 0. Call `restore` to compute it up to a later tick. If a tick fails or
+    the worker process dies, the run becomes "broken", and other runs are not affected. The
+    constructor raises `WorkerDiedError` if a worker process is needed and cannot be started.
 
-    Raises `WorkerDiedError` if no worker process can be started. A tick that fails breaks this run
-    only.
+    Attributes:
+        large: Whether the run is computed in its own worker process.
+        tick: The *live tick*, which is the number of ticks computed so far. For a large run it
+            includes the batch that the worker is still computing, so that an action injected in the
+            meantime is scheduled after that batch.
+        ticks: The total length of the run.
+        error: Why the run is broken, or why the server paused it.
     """
 
     def __init__(
@@ -79,11 +95,14 @@ class Session:
         self._runtime = runtime
         self._listener = listener
         self._pacer = Pacer(stored.speed, runtime.now())
-        self._ticks_per_task = 1 if self.large else sys.maxsize  # what takes `_TASK_SECONDS`
-        self._pending_lines: list[str] = []  # injected, and not sent to the engine yet
+        # The batch size. For a large run, `_advance` tunes it to take about `_TASK_SECONDS`.
+        self._ticks_per_task = 1 if self.large else sys.maxsize
+        # Injected actions that have not been passed to the engine yet.
+        self._pending_lines: list[str] = []
         self._driving = False
-        self._quiet_ticks = 0  # since the last mark
-        self._step = 0  # number of the latest step, pause or resume, which ends a step before it
+        self._quiet_ticks = 0  # Ticks since the last notable event (mark).
+        # Every step, pause and resume increments this. A step in progress stops when it changes.
+        self._step = 0
         self._steps_running = 0
         self._progress_at = runtime.now()
         self._closed = False
@@ -106,70 +125,87 @@ class Session:
 
     @property
     def speed(self) -> float:
-        """The speed that was set, in ticks per second; 0: as fast as possible."""
+        """The requested speed in ticks per second, where 0 means as fast as possible."""
         return self._pacer.speed
 
     @property
     def advancing(self) -> bool:
-        """Whether the run computes ticks, in a step or without end."""
+        """Whether the run is computing ticks, either in the background or in a call of `step`."""
         return self.state == "running" or self.stepping
 
     @property
     def stepping(self) -> bool:
-        """Whether a client waits for a step."""
+        """Whether a call of `step` is in progress."""
         return self._steps_running > 0
 
     @property
     def stored(self) -> StoredRun:
-        """The run with its current progress."""
+        """The run's database record, updated with its current progress and injected actions."""
         return replace(
             self._stored, inputs=self.inputs, tick=self.tick, state=self.state, speed=self.speed,
             error=self.error,
         )  # fmt: skip
 
     def info(self, with_text: bool = True) -> RunInfo:
-        """Return what the page shows of the run as a whole; see `RunInputs.info`."""
+        """Return the run's settings and progress for clients.
+
+        If `with_text` is false, long fields such as the scenario text are left empty.
+        """
         return self.stored.info(with_text)
 
     def update_metadata(self, stored: StoredRun) -> None:
-        """Take label and parent from `stored`."""
+        """Replace the run's label and parent with those in `stored`."""
         self._stored = stored
 
     @property
     def history(self) -> History:
-        """The history up to the live tick."""
+        """The history of the run up to the last computed tick."""
         return self._run_live(engine.history())
 
     def consistency(self, tick: int | None = None, key: str | None = None) -> KeyHistories:
-        """Return the histories of `key` and of the worst keys after `tick` ticks, None for now."""
+        """Return the operations on each key up to `tick`, and whether they are linearizable.
+
+        `tick` defaults to the current tick. The number of keys is limited: `key` comes first,
+        followed by the keys with the worst results.
+        """
         return self._run_live(engine.consistency(self._check_tick(tick), key))
 
     def grade(self, tick: int | None = None) -> RunGrade:
-        """Return the grade after `tick` ticks, None for now."""
+        """Return the grade after `tick` ticks, or the current grade if `tick` is None."""
         return self._run_live(engine.grade(self._check_tick(tick), bool(self.inputs.lines)))
 
     def draw(self, whole: bool = False) -> EncodedFrames:
-        """Return the changes since the last frame and, if `whole`, a full frame."""
+        """Return a frame with the changes since the last call, and a full frame if `whole`."""
         return self._run_live(engine.draw(self.state, whole))
 
     def snapshot(self, tick: int | None = None) -> bytes:
-        """Return the state after `tick` ticks, None for now, as JSON."""
+        """Return the state after `tick` ticks as JSON, or the current state if `tick` is None.
+
+        A past state is obtained by computing the run again.
+        """
         if self._is_live(tick):
             return self._run_live(engine.snapshot())
         return self._run_past(tasks.snapshot_at(self.inputs, self._check_tick(tick)))
 
     def state_hash(self, tick: int | None = None) -> str:
-        """Return the hash of the state after `tick` ticks, None for now."""
+        """Return a hash of the state after `tick` ticks. None means the current state."""
         if self._is_live(tick):
             return self._run_live(engine.current_state_hash())
         return self._run_past(tasks.hashes_at(self.inputs, [self._check_tick(tick)]))
 
     def story(self) -> Iterator[bytes]:
-        """Yield the story of the whole run, up to its end, as lines of JSON."""
+        """Yield the run's story (scenes with captions), including ticks that are not yet computed.
+
+        Each item is one line of JSON with a more complete version of the story.
+        """
         return self.run_query(tasks.stream_story(self.inputs))
 
     def run_query(self, task: Task[T], wanted: Callable[[], bool] = always_wanted) -> Iterator[T]:
-        """Run a task that computes the run again, and yield its results while they are `wanted`."""
+        """Run a task that computes this run again, and yield its results.
+
+        The live run is not affected. The task runs in a worker process if the run is large, and is
+        aborted when `wanted()` returns False.
+        """
         return self._workers.results(task, self.id, small=not self.large, wanted=wanted)
 
     def _run_past(self, task: Task[T]) -> T:
@@ -191,11 +227,14 @@ class Session:
             ) from None
 
     def _is_live(self, tick: int | None) -> bool:
-        """Return whether the engine is at `tick`, and stays there until the next task."""
+        """Return whether the state at `tick` can be read from the engine, without a rerun.
+
+        While a large run advances, `self.tick` may be ahead of its engine, so only None qualifies.
+        """
         return tick is None or (tick == self.tick and not (self.large and self.advancing))
 
     def _check_tick(self, tick: int | None) -> int:
-        """Return `tick`, the live tick if None; raises `ProblemError` if it is not reached."""
+        """Return `tick`, or the current tick for None. Raises `ProblemError` if out of range."""
         tick = self.tick if tick is None else tick
         if not 0 <= tick <= self.tick:
             raise invalid(f"tick {tick} is not between 0 and the live tick {self.tick}")
@@ -204,14 +243,20 @@ class Session:
     # --- advancing -------------------------------------------------------------------------------
 
     def restore(self, tick: int, wanted: Callable[[], bool] = always_wanted) -> None:
-        """Compute the run up to `tick`; stops early when it is not `wanted` any more."""
+        """Compute the run up to `tick` as fast as possible, yielding to other requests on the way.
+
+        This stops early, without an exception, if `wanted()` returns False or the run breaks.
+        """
         while self.tick < tick and wanted() and self._advance(tick - self.tick) is not None:
             self._runtime.yield_now()
         if self.tick >= self.ticks:
             self.state = "finished"
 
     def resume(self) -> None:
-        """Advance in the background; raises `ProblemError` if the run has ended or is broken."""
+        """Start advancing the run in a background task, and return immediately.
+
+        Raises `ProblemError` if the run is finished or broken.
+        """
         self._check_can_advance()
         if self.state == "running":
             return
@@ -224,9 +269,9 @@ class Session:
             self._runtime.spawn(self._drive)
 
     def pause(self, reason: str | None = None) -> None:
-        """Stop advancing, also in the middle of a step.
+        """Stop advancing the run, and cancel any step that is in progress.
 
-        reason: why the server pauses the run; None if a client does.
+        If the server pauses the run on its own, `reason` explains why, and is shown to viewers.
         """
         self._step += 1
         if self.state == "running":
@@ -234,7 +279,11 @@ class Session:
             self._set_state("paused")
 
     def step(self, ticks: int = 1) -> None:
-        """Advance `ticks` ticks, then pause. Pause, resume or another step cancels it."""
+        """Advance the run by `ticks` ticks and leave it paused.
+
+        This blocks until the ticks are computed. A concurrent `pause`, `resume` or `step` ends it
+        early.
+        """
         self._check_can_advance()
         if not 1 <= ticks <= MAX_STEP:
             raise invalid(f"a step takes from 1 to {MAX_STEP} ticks, not {ticks}")
@@ -255,12 +304,15 @@ class Session:
         self._listener.on_change(self)
 
     def set_speed(self, speed: float) -> None:
-        """Set the speed in ticks per second; 0: as fast as possible."""
+        """Set the speed in ticks per second, where 0 means as fast as possible."""
         self._pacer.restart(self._runtime.now(), check_speed(speed))
         self._listener.on_change(self)
 
     def act(self, line: str | list[str], limits: ServerLimits) -> None:
-        """Inject actions into the next tick; raises `ProblemError` unless all are valid."""
+        """Inject one or more actions, such as `FAIL 3`, into the next tick.
+
+        If any action is invalid, this raises `ProblemError` and injects nothing.
+        """
         self._check_can_advance()
         for action in limits.parse_actions(self.inputs, line, self.tick):
             self._listener.on_action(self, len(self.inputs.lines), str(action))
@@ -269,7 +321,10 @@ class Session:
         self._listener.on_change(self)
 
     def undo(self) -> None:
-        """Undo the last injected action; raises `ProblemError` if it has taken effect."""
+        """Remove the last injected action.
+
+        Raises `ProblemError` if there is none, or if the engine has already received it.
+        """
         if not self._pending_lines:
             raise conflict(
                 "no injected action is pending; to change an earlier one, rewind and branch",
@@ -289,12 +344,13 @@ class Session:
             raise conflict(f"run {self.id} is broken: {self.error}", "broken-run")
 
     def _drive(self) -> None:
-        """Advance until the state changes; runs in a background task."""
+        """The background task: compute ticks at the pacer's speed while the run is "running"."""
         runtime = self._runtime
         try:
             while self.state == "running":
                 due = self._pacer.due(runtime.now())
-                # Whoever has injected an action is waiting to see it, however slow the pace is.
+                # A user who has injected an action is waiting for its effect, so we compute a tick
+                # immediately even if none is due.
                 done = self._advance(1 if due == 0 and self._pending_lines else due)
                 self._pacer.count(done or 0)
                 self._pacer.adapt_to(runtime.now(), self._quiet_ticks)
@@ -309,9 +365,9 @@ class Session:
             self._driving = False
 
     def _advance(self, max_ticks: int | None) -> int | None:
-        """Compute at most `max_ticks` ticks (None: any number) in one task.
+        """Compute one short batch of ticks, but no more than `max_ticks` if that is given.
 
-        Returns how many were computed, None if the run has ended or is broken.
+        Returns the number of ticks computed, or None if the run has finished or is broken.
         """
         ticks = min(
             self._ticks_per_task,
@@ -322,6 +378,8 @@ class Session:
         if ticks > 0:
             lines, self._pending_lines = self._pending_lines, []
             if self.large:
+                # Other requests run while we wait for the worker. Counting the ticks in advance
+                # makes them schedule new actions after this batch.
                 self.tick += ticks
             try:
                 done = self._engine.run(
@@ -330,7 +388,9 @@ class Session:
             except WorkerDiedError as error:
                 self._break(error.reason)
                 return None
-            if self.large and not self.inputs.scenario.code:  # a node may stop it at any tick
+            # The batch size stays 1 for a user's node. Its exception can end a batch early, and
+            # then the ticks that were counted in advance would be wrong.
+            if self.large and not self.inputs.scenario.code:
                 affordable = int(_TASK_SECONDS * ticks / max(done.seconds, 1e-6))
                 self._ticks_per_task = max(1, min(2 * self._ticks_per_task, affordable))
             self._quiet_ticks = done.quiet_ticks

@@ -1,4 +1,4 @@
-"""The sessions in memory, and the rules by which they make room for others."""
+"""Limit how many sessions are in memory and how many advance at the same time."""
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -11,13 +11,16 @@ from ringscope.server.runtime import Runtime
 
 
 class SessionPool:
-    """Sessions by run id. The least recently used idle ones leave memory when there are too many.
+    """The sessions in memory, by run id.
 
-    Large sessions take a process and hundreds of megabytes each, so there are only a few, and idle
-    ones leave soon. A session is *needed* while it has viewers or a client waits for a step, and
-    *idle* if it is neither needed nor advancing.
+    A session is *needed* while it has viewers or a client waits for a step. It is *idle* if it is
+    neither needed nor advancing. When there are too many sessions, the least recently used idle
+    sessions are unloaded. A large session takes a process and hundreds of megabytes, so only a few
+    are allowed, and they are unloaded after a short idle time.
 
-    `has_viewers`: returns whether a run has any. `store_progress`: called before a session leaves.
+    Args:
+        has_viewers: Returns whether any client watches the run with a given id.
+        store_progress: Called with a session just before it is unloaded.
     """
 
     def __init__(
@@ -32,31 +35,31 @@ class SessionPool:
         self._has_viewers = has_viewers
         self._store_progress = store_progress
         self._sessions: dict[str, Session] = {}  # the most recently used comes last
-        self._opening = 0  # large sessions that will be added soon
+        self._opening = 0  # The number of large sessions that are being created.
         self._idle_since: dict[str, float] = {}
-        self._ticks = 0  # computed by sessions that have left
+        self._ticks = 0  # The ticks of all sessions that have been removed.
 
     def get(self, run: str) -> Session | None:
-        """Return the session of a run, None if it is not in memory."""
+        """Return the session of a run, or None if the run is not in memory."""
         return self._sessions.get(run)
 
     def use(self, run: str) -> Session | None:
-        """Return the session of a run like `get`, and mark it as the most recently used."""
+        """Mark a run's session as most recently used and return it, or None if not in memory."""
         if session := self._sessions.pop(run, None):
             self._sessions[run] = session
         return session
 
     def states(self) -> list[RunState]:
-        """Return the state of every session."""
+        """Return the status, such as "running" or "paused", of every session."""
         return [session.state for session in self._sessions.values()]
 
     @property
     def ticks(self) -> int:
-        """The number of ticks that all sessions have computed, also those that have left."""
+        """The total number of ticks computed by all sessions, including removed sessions."""
         return self._ticks + sum(session.tick for session in self._sessions.values())
 
     def add(self, session: Session) -> None:
-        """Add a session; idle ones make room."""
+        """Add a session. If there are too many, unload the least recently used idle sessions."""
         self._sessions[session.id] = session
         idle = [
             one for one in self._sessions.values() if one is not session and self.is_idle(one.id)
@@ -65,7 +68,7 @@ class SessionPool:
             self._unload(old)
 
     def remove(self, run: str) -> None:
-        """Stop the session of a run, if there is one, without storing its progress."""
+        """Close and remove the session of a run, if there is one, without saving its progress."""
         self._idle_since.pop(run, None)
         if session := self._sessions.pop(run, None):
             self._ticks += session.tick
@@ -76,7 +79,7 @@ class SessionPool:
         self.remove(session.id)
 
     def is_idle(self, run: str) -> bool:
-        """Return whether a run is idle; one that is not in memory always is."""
+        """Return whether a run is neither advancing nor watched, or is not in memory at all."""
         session = self._sessions.get(run)
         return session is None or (not session.advancing and not self._is_needed(session))
 
@@ -93,16 +96,17 @@ class SessionPool:
                 self._unload(session)
 
     def close(self) -> None:
-        """Unload all sessions."""
+        """Save the progress of all sessions and close them."""
         for session in list(self._sessions.values()):
             self._unload(session)
 
-    # --- room ------------------------------------------------------------------------------------
+    # --- capacity --------------------------------------------------------------------------------
 
     def make_room_to_advance(self, session: Session) -> None:
-        """Pause a run without viewers if too many advance for `session` to join them.
+        """Make sure that `session` can start advancing without exceeding the limit on running runs.
 
-        Raises `ProblemError` if all of them are needed.
+        If the limit is reached, an unwatched run is paused. Raises `ProblemError` if every
+        advancing run has viewers or is in the middle of a step.
         """
         advancing = [one for one in self._sessions.values() if one.advancing]
         if (
@@ -121,9 +125,10 @@ class SessionPool:
 
     @contextmanager
     def reserve(self, large: bool) -> Iterator[None]:
-        """Reserve room for a session that the block creates.
+        """Reserve capacity for a session that is created inside the `with` block.
 
-        Raises `ProblemError` if it is `large` and there is no room.
+        This only matters for `large` sessions, whose number is limited. Unwatched large sessions
+        are unloaded if necessary. Raises `ProblemError` if that does not free enough capacity.
         """
         if large:
             self._make_room_for_large()

@@ -1,4 +1,7 @@
-"""Tasks that answer queries about a run, by computing it again."""
+"""Tasks that answer queries about a run by computing it again from its inputs.
+
+They never touch the live run. Every task is a generator, even if it has only one result.
+"""
 
 import dataclasses
 from collections.abc import Iterator, Sequence
@@ -41,16 +44,16 @@ from ringscope.why.programs import with_output
 from ringscope.why.queries import Query
 
 _MEMBERSHIP_EVENTS = (MembersJoined, MembersRemoved, MembersSuspected, MembersTrusted)
-#: The most bytes of a text in one result.
+#: Long texts are split into results of at most this many bytes.
 _CHUNK_BYTES = 1 << 18
-#: Ticks that are computed between two chances for other requests.
+#: How many ticks are computed before other requests get a chance to run.
 _TICKS_AT_ONCE = 4
 
 _json = msgspec.json.Encoder().encode
 
 
 def _rerun(inputs: RunInputs, until: int, context: TaskContext) -> Rerun:
-    """Return the run up to tick `until`, with the checkpoints that earlier tasks have cached."""
+    """Return a `Rerun` that ends at tick `until` and reuses the checkpoints of earlier tasks."""
     cached = context.cached(inputs, inputs.rerun)
     return dataclasses.replace(cached, until=until, yield_now=context.yield_now)
 
@@ -60,7 +63,7 @@ def _rerun(inputs: RunInputs, until: int, context: TaskContext) -> Rerun:
 
 @task("looks")
 def snapshot_at(context: TaskContext, inputs: RunInputs, tick: int) -> Iterator[bytes]:
-    """Return the state after `tick` ticks as JSON."""
+    """Yield a `Snapshot` of the run after `tick` ticks, as JSON."""
     with _rerun(inputs, tick, context).cluster_at(tick) as cluster:
         snapshot = _json(cluster.snapshot())
     yield snapshot
@@ -68,7 +71,7 @@ def snapshot_at(context: TaskContext, inputs: RunInputs, tick: int) -> Iterator[
 
 @task("looks")
 def hashes_at(context: TaskContext, inputs: RunInputs, ticks: Sequence[int]) -> Iterator[str]:
-    """Yield the hash of the state after each of these numbers of ticks."""
+    """For each number in `ticks`, yield a hash of the run's state after that many ticks."""
     for tick in ticks:
         with _rerun(inputs, tick, context).cluster_at(tick) as cluster:
             found = state_hash(cluster)
@@ -79,7 +82,7 @@ def hashes_at(context: TaskContext, inputs: RunInputs, ticks: Sequence[int]) -> 
 def measure(
     context: TaskContext, inputs: RunInputs, until: int
 ) -> Iterator[dict[str, float | None]]:
-    """Return the measures that comparisons show, of the ticks before `until`."""
+    """Run the first `until` ticks, and yield the measures used to compare runs, by name."""
     measures = [kind(inputs.scenario) for kind in COMPARED]
     inputs.play(measures, until, yield_now=context.yield_now)
     yield {name: value for one in measures for name, value in one.result().items()}
@@ -87,7 +90,7 @@ def measure(
 
 @task("inquiries")
 def frame_at(context: TaskContext, inputs: RunInputs, tick: int) -> Iterator[bytes]:
-    """Return the whole frame after `tick` ticks of a run that is not stored, as JSON."""
+    """Run `tick` ticks and yield a full `Frame` as JSON. The run does not have to be stored."""
     with _played(inputs, tick, context) as engine:
         yield _json(Frame("", 0, True, "paused", engine.cluster.snapshot(), engine.history()))
 
@@ -96,7 +99,7 @@ def frame_at(context: TaskContext, inputs: RunInputs, tick: int) -> Iterator[byt
 def outcome_at(
     context: TaskContext, inputs: RunInputs, tick: int
 ) -> Iterator[tuple[History, RunGrade]]:
-    """Return history and grade after `tick` ticks of a run that is not stored."""
+    """Run `tick` ticks and yield the history and the grade. The run does not have to be stored."""
     with _played(inputs, tick, context) as engine:
         yield engine.history(), engine.grade(tick, bool(inputs.lines))
 
@@ -119,7 +122,7 @@ def _played(inputs: RunInputs, until: int, context: TaskContext) -> Iterator[Run
 def answer_query(
     context: TaskContext, inputs: RunInputs, query: Query, until: int
 ) -> Iterator[bytes]:
-    """Return the answer to `query` about the ticks before `until`, as JSON."""
+    """Yield the answer to `query` as JSON, considering only the ticks before `until`."""
     try:
         answer = query.answer(rerun := _rerun(inputs, until, context))
         if isinstance(answer, Explanation):
@@ -133,7 +136,10 @@ def answer_query(
 def answer_about_check(
     context: TaskContext, inputs: RunInputs, check: str, until: int, is_final: bool
 ) -> Iterator[bytes]:
-    """Return why `check` passed or failed by tick `until`, as JSON; see `explain_check`."""
+    """Yield an explanation, as JSON, of why a grading check passes or fails after `until` ticks.
+
+    If `is_final` is true, the run is graded as if it ended at that tick.
+    """
     try:
         answer = explain_check(inputs, check, until, is_final, context.yield_now, causes_of_check)
         yield _json(with_other_run(answer, inputs))
@@ -143,14 +149,17 @@ def answer_about_check(
 
 @task("inquiries")
 def stream_story(context: TaskContext, inputs: RunInputs) -> Iterator[bytes]:
-    """Yield the story of the whole run: one `Lesson` per line, each better than the last."""
+    """Yield the run's story (scenes with captions) in increasingly complete versions.
+
+    Each version is a `Lesson`, encoded as one line of JSON.
+    """
     for lesson in build_story(_rerun(inputs, inputs.ticks, context)):
         yield _json(lesson) + b"\n"
 
 
 @task("inquiries")
 def write_lesson(context: TaskContext, inputs: RunInputs) -> Iterator[bytes]:
-    """Return the story of the whole run as a lesson file."""
+    """Yield the run's story (scenes with captions) as a lesson file in TOML."""
     *_, lesson = build_story(_rerun(inputs, inputs.ticks, context))
     yield story_to_toml(replace(lesson, conf=inputs.conf)).encode()
 
@@ -160,7 +169,7 @@ def write_lesson(context: TaskContext, inputs: RunInputs) -> Iterator[bytes]:
 
 @task("texts")
 def write_log(context: TaskContext, inputs: RunInputs, until: int) -> Iterator[bytes]:
-    """Yield the dbg.log of the ticks before `until`."""
+    """Yield the course's `dbg.log` for the ticks before `until`, in chunks."""
     text = StringIO()
     log = DebugLog(store=inputs.scenario.crud_test is not None, file=text)
     for tick in inputs.rerun(until, context.yield_now, checkpoints=False).ticks():
@@ -175,9 +184,11 @@ def write_log(context: TaskContext, inputs: RunInputs, until: int) -> Iterator[b
 def export(
     context: TaskContext, inputs: RunInputs, form: str, first: int, until: int, live: int
 ) -> Iterator[bytes]:
-    """Yield ticks `first` to `until - 1` in the format `form`, one of `FORMATS`.
+    """Export the ticks from `first` to `until - 1`, and yield the file in chunks.
 
-    live: the tick up to which messages are followed.
+    Args:
+        form: The name of the file format, a key of `FORMATS`.
+        live: The tick up to which messages are traced. It may be later than `until`.
     """
     rerun = inputs.rerun(live, context.yield_now, checkpoints=False)
     try:
@@ -189,7 +200,7 @@ def export(
 
 @task()
 def save_page(context: TaskContext, run: StoredRun) -> Iterator[bytes]:
-    """Return a run as one HTML file."""
+    """Yield a single HTML file that shows the run without a server."""
     try:
         yield saved_page(save_run(run.inputs, run.info(), context.yield_now)).encode()
     except ExportTooLargeError as error:
@@ -207,7 +218,10 @@ def _chunks(text: bytes) -> Iterator[bytes]:
 
 
 class EventsPage(msgspec.Struct, frozen=True):
-    """Events of ticks `first` to `to - 1`. `next`: first tick of the next page, None at the end."""
+    """One page of a run's events, covering the ticks from `from` to `to - 1`.
+
+    `next` is the first tick of the next page, or null if this is the last page.
+    """
 
     first: int = msgspec.field(name="from")
     to: int
@@ -224,12 +238,13 @@ def list_events(
     trace: bool,
     limits: ServerLimits,
 ) -> Iterator[bytes]:
-    """Return the events of ticks `first` to `until - 1` as an `EventsPage` in JSON.
+    """Yield the events of the ticks from `first` to `until - 1`, as one `EventsPage` in JSON.
 
-    A page has whole ticks only, as many as the limits allow. trace: with the events of messages.
+    The page ends early, at the end of a tick, if it would exceed `limits`. If `trace` is true, the
+    events about individual messages are included.
     """
     found: list[AnyEvent] = []
-    changes = 0  # of member lists; an event has many of them
+    changes = 0  # Changes of member lists. A single event can contain many.
     page = None
     rerun = inputs.rerun(until, context.yield_now, checkpoints=False)
     for _, tick, events in rerun.ticks(

@@ -1,4 +1,4 @@
-"""An open SQLite file that any number of threads can use."""
+"""A thread-safe connection to an SQLite file, which reports a full disk as `StorageFullError`."""
 
 import errno
 import sqlite3
@@ -11,12 +11,12 @@ from typing import Any
 from ringscope.server.problems import ProblemError, sentence
 from ringscope.system.files import LOCK_LINGERS
 
-#: The errors of the system for a full disk, a used-up quota and a limit on the size of files.
+#: The error numbers for a full disk, an exceeded quota, and an exceeded file size limit.
 NO_ROOM = errno.ENOSPC, errno.EDQUOT, errno.EFBIG
 
 
 class StorageFullError(ProblemError):
-    """A change could not be stored, since the disk is full or the file cannot be written."""
+    """Raised if a change cannot be stored because the disk is full or the file is not writable."""
 
     def __init__(self, reason: str) -> None:
         detail = sentence(f"{reason}, so this was not saved")
@@ -24,28 +24,33 @@ class StorageFullError(ProblemError):
 
 
 class Database:
-    """The SQLite file at `path`.
+    """A thread-safe connection to the SQLite file at `path`.
 
-    `write_error`: why the last change could not be stored, None if it was.
-    `on_commit`: gets the statements of each transaction, with their values.
+    Attributes:
+        write_error: Why the last transaction failed to write, or None if it succeeded.
+        on_commit: Called after each commit with the list of its (statement, values) pairs.
     """
 
     def __init__(self, path: Path) -> None:
         self._connection = sqlite3.connect(
             path, timeout=LOCK_LINGERS, isolation_level=None, check_same_thread=False
         )
-        self._in_use = RLock()  # Python crashes if a thread closes what another one uses
+        # Python crashes if one thread closes the connection while another is using it.
+        self._in_use = RLock()
         self.write_error: str | None = None
         self.on_commit: Callable[[list[object]], None] = lambda changes: None
         self._changes: list[object] = []
 
     def close(self) -> None:
-        """Close the file, once no other thread uses it."""
+        """Close the connection, waiting until no other thread is using it."""
         with self._in_use:
             self._connection.close()
 
     def copy_to(self, path: Path) -> None:
-        """Copy the file page by page, damaged ones too; only its user can read the copy."""
+        """Copy the database to `path`, as a file that only the current user can read.
+
+        The copy is made page by page, so it includes damaged pages.
+        """
         path.touch(0o600)
         with self._in_use, closing(sqlite3.connect(path)) as copy:
             self._connection.backup(copy)
@@ -56,13 +61,16 @@ class Database:
             return self._connection.execute(query, values).fetchall()
 
     def value(self, query: str, *values: object) -> Any:
-        """Return the first column of the first row of a query, None without rows."""
+        """Return the first column of a query's first row, or None if there are no rows."""
         with self._in_use:
             row = self._connection.execute(query, values).fetchone()
         return row[0] if row else None
 
     def write(self, change: str, *values: object) -> int:
-        """Make a change and return the number of affected rows; raises `StorageFullError`."""
+        """Execute an SQL statement that changes data, and return the number of affected rows.
+
+        Outside a transaction, it is committed at once. Raises `StorageFullError` if that fails.
+        """
         with self._in_use:
             if not self._connection.in_transaction:
                 with self.transaction():
@@ -73,9 +81,10 @@ class Database:
 
     @contextmanager
     def transaction(self, durable: bool = True) -> Iterator[None]:
-        """Make all changes of the block, or none of them; raises `StorageFullError`.
+        """Commit all changes in the `with` block together, or none of them after an exception.
 
-        durable: they survive a power cut; otherwise only the end of this process.
+        If `durable` is false, the changes survive a crash of this process, but maybe not a power
+        cut. Raises `StorageFullError` if they cannot be written.
         """
         with self._in_use:
             try:

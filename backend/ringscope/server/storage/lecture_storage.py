@@ -1,4 +1,4 @@
-"""Stores lectures and the votes in them."""
+"""Store lectures and their votes."""
 
 from collections import Counter
 
@@ -9,7 +9,10 @@ from ringscope.teaching.lessons.lesson_file import QuizQuestion
 
 
 class StoredPoll(msgspec.Struct):
-    """A question that was put to the class in `scene`. `revealed`: it takes no more votes."""
+    """A question that was shown in a lecture, and the index of its scene in the lesson.
+
+    Once the answer is `revealed`, no more votes are accepted.
+    """
 
     scene: int
     question: QuizQuestion
@@ -17,7 +20,13 @@ class StoredPoll(msgspec.Struct):
 
 
 class StoredLecture(msgspec.Struct):
-    """A lecture. `shown`: index of the poll on the phones. `version`: counts the changes."""
+    """A lecture as it is stored, without its votes.
+
+    Attributes:
+        shown: The index of the question that the phones show, or None if they show none.
+        over: Whether the presenter has reached the end.
+        version: Incremented at each change, so that phones can detect changes.
+    """
 
     code: str
     title: str
@@ -28,13 +37,13 @@ class StoredLecture(msgspec.Struct):
 
 
 class LectureStorage:
-    """The lectures in `database`."""
+    """Reads and writes lectures and their votes in the database."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
 
     def save(self, lecture: StoredLecture, max_lectures: int) -> None:
-        """Store a lecture; replaces its earlier state. The oldest lectures are deleted."""
+        """Insert or update a lecture, and delete all but the newest `max_lectures` lectures."""
         with self._database.transaction():
             self._database.write(
                 "INSERT INTO lectures (code, lecture) VALUES (?, ?) "
@@ -48,18 +57,21 @@ class LectureStorage:
             )
 
     def find(self, code: str) -> StoredLecture | None:
-        """Return a lecture, None if it does not exist."""
+        """Return the lecture with this code, ignoring case, or None if there is none."""
         found = self._database.value("SELECT lecture FROM lectures WHERE code = ?", code.lower())
         return msgspec.json.decode(found, type=StoredLecture) if found else None
 
     def save_vote(self, code: str, phone: str, poll: int, choice: int) -> None:
-        """Store a vote in place of an earlier one, without letting a class wait for the disk."""
+        """Store a vote, replacing the phone's earlier vote on the same question.
+
+        The write is not flushed to disk, so that a whole class can vote without waiting.
+        """
         with self._database.transaction(durable=False):
             change = "INSERT OR REPLACE INTO votes VALUES (?, ?, ?, ?)"
             self._database.write(change, code, phone, poll, choice)
 
     def votes_of(self, code: str, phone: str) -> dict[int, int]:
-        """Return the choices of a phone by poll."""
+        """Return the votes of one phone, as a mapping from question index to choice index."""
         query = "SELECT poll, choice FROM votes WHERE lecture = ? AND phone = ?"
         return dict(self._database.rows(query, code, phone))
 
@@ -69,6 +81,6 @@ class LectureStorage:
         return int(self._database.value(query, code))
 
     def tally(self, code: str) -> Counter[tuple[int, int]]:
-        """Return the number of votes by poll and choice."""
+        """Return the number of votes for each (question index, choice index) pair."""
         query = "SELECT poll, choice, count(*) FROM votes WHERE lecture = ? GROUP BY poll, choice"
         return Counter({(poll, choice): n for poll, choice, n in self._database.rows(query, code)})

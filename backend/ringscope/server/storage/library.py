@@ -1,4 +1,4 @@
-"""The scenarios of a server: those that ship with Ringscope, served files, and uploaded ones."""
+"""The scenarios that clients can choose: shipped scenarios, served files, and uploads."""
 
 import ast
 import re
@@ -45,10 +45,10 @@ _PYTHON = re.compile(r"^(from [\w.]+ import |import \w|class \w+[(:]|def \w+\()"
 
 
 class ScenarioLibrary:
-    """Lists, finds, checks and stores scenarios.
+    """Lists, finds, validates and stores scenarios.
 
-    `time_slice`: returns a function that the parser calls between two lines, to yield to other
-    requests.
+    Parsing can be slow. `time_slice` must return a function that the parser calls between lines, so
+    that other requests can run.
     """
 
     def __init__(
@@ -67,9 +67,9 @@ class ScenarioLibrary:
         self._groups = {name: _group(name, path) for name, path in files.items()}
 
     def all(self) -> list[ScenarioInfo]:
-        """Return all scenarios, shipped ones first.
+        """Return all scenarios: first the shipped, then the served, then the uploaded ones.
 
-        An uploaded one takes the place of a shipped one of the same name, until it is deleted.
+        An upload hides any other scenario of the same name until the upload is deleted.
         """
         uploaded = self._storage.scenarios()
         shipped = {name: text for name, text in self._shipped.items() if name not in uploaded}
@@ -80,7 +80,7 @@ class ScenarioLibrary:
         ]
 
     def _of_files(self) -> Iterator[ScenarioInfo]:
-        """Yield the scenarios of served files, and of the examples of nodes."""
+        """Yield the scenarios of the served files and of the shipped example nodes."""
         if self._served:
             self._served.refresh(may_build=False)
             for path, scenario in list(self._served.scenarios.items()):
@@ -92,10 +92,10 @@ class ScenarioLibrary:
         return ScenarioInfo(name, text, shipped, _summary(name, text), group)
 
     def find(self, name: str) -> ScenarioInfo:
-        """Return the scenario `name`; raises `ProblemError` if it does not exist.
+        """Return the scenario called `name`. Raises `ProblemError` if it does not exist.
 
-        Scripts for release 0.11 call the upload `my own.conf` by the name `my-own`. Such a name
-        still works if it fits only one upload.
+        Release 0.11 stored an upload such as `my own.conf` under the name `my-own`. For
+        compatibility with scripts, that form of a name also works if it matches exactly one upload.
         """
         if found := self.find_exactly(name):
             return found
@@ -120,11 +120,14 @@ class ScenarioLibrary:
         )
 
     def shipped_text(self, name: str) -> str:
-        """Return the text that `name` ships with, whatever was uploaded under that name."""
+        """Return the text of a shipped scenario, even if an upload has the same name."""
         return self._shipped[name]
 
     def save(self, name: str, text: str) -> ScenarioInfo:
-        """Check and store an uploaded scenario; replaces or hides the one with this name."""
+        """Validate and store an uploaded scenario, replacing or hiding any other of that name.
+
+        Uploading the exact text of the shipped scenario of that name restores the shipped scenario.
+        """
         name = normalize("NFC", name.removesuffix(".conf"))
         self.check_name(name)
         stored = self._storage.scenarios()
@@ -142,7 +145,7 @@ class ScenarioLibrary:
         return replace(self._info(name, text, False), notes=notes)
 
     def delete(self, name: str) -> None:
-        """Delete an uploaded scenario; raises `ProblemError` for a shipped or unknown one."""
+        """Delete an uploaded scenario. Raises `ProblemError` if `name` is not an upload."""
         if (found := self.find(name)).shipped:
             origin = "is a served file" if found.group == "served" else "ships with Ringscope"
             raise conflict(f"{name} {origin} and cannot be deleted", "shipped-scenario")
@@ -156,16 +159,20 @@ class ScenarioLibrary:
             raise invalid(f"{name[:64]!r} cannot be the name of a scenario; {NAME_RULE}")
 
     def check(self, text: str, name: str) -> Scenario:
-        """Return the scenario `text`; raises `ProblemError` if it has an error or is too large."""
+        """Parse the text of a scenario. Raises `ProblemError` if it is invalid or too large.
+
+        If the scenario uses a node, that version of the node's code is saved for later reruns.
+        """
         self._limits.check_text(text, name)
         if self._served:
             self._served.refresh(may_build=False)
         try:
             with self._yielding():
-                # The same call as in `RunInputs`, so that it finds the result in the cache.
+                # `RunInputs` makes exactly the same call, so it will find this result cached.
                 scenario = parse_scenario(text, name, rules=NEWEST_RULES)
             if self._served and scenario.code:
-                self._served.keep(scenario.code)  # also an example, which a release may change
+                # This includes shipped examples, because a later release may change them.
+                self._served.keep(scenario.code)
         except ScenarioError as error:
             if _PYTHON.search(text):
                 raise no_code() from None
@@ -176,10 +183,13 @@ class ScenarioLibrary:
     def run_inputs(
         self, text: str, name: str, seed: int | None = None, shared_id: str = ""
     ) -> RunInputs:
-        """Return the run of `text` with `seed`, None for that of the scenario.
+        """Validate a scenario text, and return the inputs of a run of it.
 
-        `shared_id`: the run id with which it was shared. A text that names no rules gets those with
-        which it has this id, or the oldest ones, if it was shared before release 0.6.
+        Args:
+            seed: The seed of the run, or None to use the scenario's seed.
+            shared_id: The run id from a shared link, if any. The version of the simulation rules
+                that reproduces this id is chosen. If none does, as for links from before release
+                0.6, the oldest rules are used. Rules named in the text always take precedence.
         """
         self.check_name(name)
         if not shared_id:
@@ -191,7 +201,8 @@ class ScenarioLibrary:
         if stored != text:
             with suppress(ProblemError):
                 readings.append(self._inputs(text, name, seed))
-        played = [replace(one, rules=rules) for one in readings for rules in RULES]  # oldest first
+        # `RULES` is sorted oldest first, so the fallback below uses the oldest rules.
+        played = [replace(one, rules=rules) for one in readings for rules in RULES]
         return next((one for one in played if one.run_id == shared_id), played[0])
 
     def _inputs(self, text: str, name: str, seed: int | None) -> RunInputs:
@@ -199,7 +210,7 @@ class ScenarioLibrary:
         return RunInputs(name, scenario.text, scenario.seed if seed is None else seed)
 
     def validate(self, text: str, name: str) -> CheckedConf:
-        """Return all errors in `text` or, without any, which run it is."""
+        """Return all errors in a scenario text or, if it is valid, a summary of its run."""
         try:
             self._limits.check_text(text, name)
         except ProblemError as error:
@@ -225,7 +236,7 @@ class ScenarioLibrary:
 
     @contextmanager
     def _yielding(self) -> Iterator[None]:
-        """Yield to other requests while the block parses a text."""
+        """Make the scenario parser yield to other requests inside the `with` block."""
         before = yield_hook.set(self._time_slice())
         try:
             yield
@@ -234,12 +245,15 @@ class ScenarioLibrary:
 
 
 def _name_in_0_11(name: str) -> str:
-    """Return what release 0.11 made of a file's name, unless that lost letters."""
+    """Return the name that release 0.11 gave to an upload, such as `my-own` for `my own`.
+
+    A name that is not ASCII is returned unchanged, because that release dropped letters from it.
+    """
     return re.sub(r"\W+", "-", name).strip("-_") if name.isascii() else name
 
 
 def _file_info(scenario: Scenario, is_node: bool, group: ScenarioGroup) -> ScenarioInfo:
-    """Return the entry of a file; the docstring of a node is its summary."""
+    """Return the library entry for a file. A node's summary is taken from its module docstring."""
     source = scenario.code.source if is_node and scenario.code else None
     docstring = ast.get_docstring(ast.parse(source or "")) or ""
     summary = " ".join(docstring.partition("\n\n")[0].split())
@@ -260,7 +274,7 @@ def _group(name: str, path: Path) -> ScenarioGroup:
 
 @lru_cache(maxsize=1024)
 def _summary(name: str, text: str) -> str:
-    """Return the first comment of a scenario, or a sentence made from its settings."""
+    """Return the comment at the top of a scenario, or else a sentence about its settings."""
     comment = []
     for line in text.removeprefix("\ufeff").splitlines():
         if not line.strip().startswith("#"):
@@ -268,7 +282,7 @@ def _summary(name: str, text: str) -> str:
         comment.append(line.strip().lstrip("# ").rstrip())
     if comment:
         return " ".join(filter(None, comment))
-    # Only counted, since parsing it takes time.
+    # The timeline is only counted, because parsing it would be slow.
     timeline = {line for line in timeline_of(text) if "MAX_NNB" not in line}
     settings = "\n".join(line for line in text.splitlines() if line not in timeline)
     try:

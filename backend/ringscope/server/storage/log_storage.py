@@ -1,6 +1,6 @@
-"""Stores graded logs: the grades, the lines, and what a replay needs.
+"""Store graded logs: their grades, their lines, and the data to replay them in the dashboard.
 
-All of it stays compressed as the grading process delivered it, and is unpacked when requested.
+All data is stored compressed, as the worker process delivered it, and is unpacked on demand.
 """
 
 import zlib
@@ -17,17 +17,20 @@ _PREFIX = "log-"
 
 
 def log_id(grading: str, number: int) -> str:
-    """Return the id of a log of `grading`, and of the run that replays it."""
+    """Return the id for log number `number` of a grading. It is also the id of the log's replay."""
     return f"{_PREFIX}{grading}-{number}"
 
 
 def is_replay(run: str) -> bool:
-    """Return whether `run` is the id of a replay."""
+    """Return whether `run` is the id of an uploaded log's replay, and not of a simulated run."""
     return run.startswith(_PREFIX)
 
 
 class StoredReplay(msgspec.Struct, frozen=True):
-    """What the replay of a log shows, without the lines of the log."""
+    """The data needed to show an uploaded log as a run: its parsed events and its grade.
+
+    `grading` is the id of the result page that the log belongs to.
+    """
 
     created: str
     grading: str
@@ -35,12 +38,15 @@ class StoredReplay(msgspec.Struct, frozen=True):
     grade: RunGrade
 
     def compress(self) -> bytes:
-        """Return the replay as it is stored."""
+        """Return the replay in its stored form, which is MessagePack compressed with zlib."""
         return zlib.compress(msgspec.msgpack.encode(self), 6)
 
 
 class LogChunk(msgspec.Struct, frozen=True, array_like=True):
-    """The compressed bytes of `lines` lines of a log, from line `first` (counted from 1)."""
+    """Consecutive lines of a log, compressed with zlib.
+
+    `first` is the number of the first line, counted from 1, and `lines` is the number of lines.
+    """
 
     first: int
     lines: int
@@ -48,7 +54,7 @@ class LogChunk(msgspec.Struct, frozen=True, array_like=True):
 
 
 class ArchivedLog(msgspec.Struct, frozen=True, tag=True):
-    """A log as it is stored. `replay`: a compressed `StoredReplay`."""
+    """A log in its stored form: a compressed `StoredReplay`, and the log's lines in chunks."""
 
     id: str
     replay: bytes
@@ -56,10 +62,12 @@ class ArchivedLog(msgspec.Struct, frozen=True, tag=True):
 
 
 class GradedUpload(msgspec.Struct, frozen=True, tag=True):
-    """The grades of an upload, each as JSON, compressed by gzip.
+    """The grades of an upload in their stored form. All bytes are gzipped JSON.
 
-    `content`: a `LogGrading`. `pages`: one for each student of a class, by id. `book`: the
-    `GradeBook` of programs.
+    Attributes:
+        content: The `LogGrading` of the whole upload.
+        pages: A `LogGrading` for each student of a class, by page id.
+        book: The `GradeBook` if programs were graded, and otherwise empty.
     """
 
     id: str
@@ -76,7 +84,7 @@ class GzippedGrading(NamedTuple):
 
 
 class LogStorage:
-    """The graded logs in `database`."""
+    """Reads and writes graded logs in the database."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
@@ -89,10 +97,11 @@ class LogStorage:
         room: int,
         owner: str = "",
     ) -> None:
-        """Store a grading with its logs.
+        """Store a grading with its logs, and delete the oldest gradings if a limit is exceeded.
 
-        Deletes the oldest others when there are more than `max_gradings`, or more than `room` bytes
-        together. Those of guests, which have an `owner`, are counted apart from the others.
+        The limits are `max_gradings` gradings and `room` bytes in total. They apply separately to
+        the gradings of guests, which have an `owner`, and to all others. The new grading is always
+        kept.
         """
         size = len(grading.content) + sum(len(log.replay) for log in logs)
         size += sum(len(chunk.data) for log in logs for chunk in log.chunks)
@@ -113,7 +122,7 @@ class LogStorage:
             self._make_room(max_gradings, room, bool(owner))
 
     def replace(self, grading: GradedUpload) -> None:
-        """Replace the grades, book and pages of a stored grading; its logs stay."""
+        """Replace the grades, grade book and student pages of a grading, but keep its logs."""
         write = self._database.write
         with self._database.transaction():
             write(
@@ -136,11 +145,11 @@ class LogStorage:
                 return
 
     def delete(self, grading: str) -> bool:
-        """Delete a grading with its logs; return whether it existed."""
+        """Delete a grading with its logs, and return whether it existed."""
         return self._database.write("DELETE FROM log_gradings WHERE id = ?", grading) > 0
 
     def grading(self, grading: str) -> GzippedGrading | None:
-        """Return a stored grading or a student's page, None if it does not exist."""
+        """Return the grading or the student's result page with this id, or None."""
         query = (
             "SELECT grading FROM log_gradings WHERE id = ? "
             "UNION ALL SELECT page FROM student_pages WHERE id = ?"
@@ -149,11 +158,14 @@ class LogStorage:
         return None if content is None else GzippedGrading(grading, content)
 
     def book(self, grading: str) -> bytes:
-        """Return the book of a grading of programs; no bytes if there is none."""
+        """Return a grading's `GradeBook` as gzipped JSON, or empty bytes if it has none."""
         return self._database.value("SELECT book FROM log_gradings WHERE id = ?", grading) or b""
 
     def owner(self, grading: str) -> str | None:
-        """Return the owner of a grading, None if it does not exist."""
+        """Return the key of the guest who owns a grading, or None if the grading is unknown.
+
+        The key is empty if the grading was created with the token.
+        """
         query = "SELECT owner FROM log_gradings WHERE id = ?"
         owner: str | None = self._database.value(query, grading)
         return owner
@@ -163,22 +175,23 @@ class LogStorage:
         return self._database.value("SELECT 1 FROM logs WHERE id = ?", log) is not None
 
     def replay(self, log: str) -> StoredReplay | None:
-        """Return the replay of a log, None if it does not exist."""
+        """Return the data needed to replay a log, or None if the log does not exist."""
         content = self._database.value("SELECT shown FROM logs WHERE id = ?", log)
         if content is None:
             return None
         return msgspec.msgpack.decode(zlib.decompress(content), type=StoredReplay)
 
     def line_count(self, log: str) -> int:
-        """Return how many lines of a log are stored; 0 if it was too long, or does not exist."""
+        """Return the number of stored lines of a log, or 0 if it was too large or is unknown."""
         return self._database.value("SELECT sum(lines) FROM log_pieces WHERE log = ?", log) or 0
 
     def chunks(
         self, log: str, first: int = 1, last: int | None = None
     ) -> Iterator[tuple[int, bytes]]:
-        """Yield the chunks that contain lines `first` to `last`, each with its first line number.
+        """Yield the chunks of a log that contain any of the lines from `first` to `last`.
 
-        Ends early if the log is deleted meanwhile.
+        Each item is the number of the chunk's first line and its decompressed bytes. If `last` is
+        None, the log is read to its end. The iteration ends early if the log is deleted.
         """
         numbers = self._database.rows(
             "SELECT first FROM log_pieces WHERE log = ? AND first + lines > ? AND first <= ? "

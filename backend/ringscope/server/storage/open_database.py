@@ -1,4 +1,4 @@
-"""Opens the server's database: locked, private, undamaged and with today's tables."""
+"""Open the server's database: lock it, make it private, migrate it, and check it for damage."""
 
 import errno
 import logging
@@ -14,20 +14,21 @@ from ringscope.system.files import move_over
 _log = logging.getLogger(__name__)
 
 _SETTINGS = ("locking_mode = EXCLUSIVE", "journal_mode = WAL", "foreign_keys = ON")
-#: Tables that are read when a server starts, so they must not be damaged.
+#: These tables are read when the server starts, so they are checked for damage first.
 _READ_AT_START = ("scenarios", "runs", "actions", "gradings")
 _DAMAGED = (sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB)
 
 
 class CannotOpenError(Exception):
-    """The folder cannot be used for storage; the message says why, and what to do."""
+    """Raised if a folder cannot be used for storage. The message says why, and what to do."""
 
 
 def open_database(folder: Path) -> Database:
-    """Return the database in `folder`, both created if they do not exist.
+    """Open the database in `folder`, creating the folder and the file if necessary.
 
-    The file is locked until it is closed or the process ends: two servers would advance the same
-    runs. A damaged file is renamed, and a new one created. Raises `CannotOpenError`.
+    The file stays locked until it is closed or the process ends, because two servers would advance
+    the same runs. A damaged file is renamed and replaced by an empty database. Raises
+    `CannotOpenError` if the folder cannot be used.
     """
     file = folder / "ringscope.sqlite"
     try:
@@ -49,8 +50,8 @@ def open_database(folder: Path) -> Database:
 
 def _open(file: Path) -> Database:
     file.touch(0o600)
-    with suppress(PermissionError):  # the file of another user, who granted access
-        file.chmod(0o600)  # SQLite gives the files beside it the same mode
+    with suppress(PermissionError):  # The file may belong to another user who has granted access.
+        file.chmod(0o600)  # SQLite gives its journal files the same mode.
     database = Database(file)
     try:
         for setting in _SETTINGS:
@@ -59,7 +60,7 @@ def _open(file: Path) -> Database:
         for table in _READ_AT_START:
             if database.value(f"PRAGMA quick_check({table})") != "ok":
                 raise _damaged()
-        # A killed server leaves runs behind that advance no more.
+        # Runs that were running when the server was killed are no longer advancing.
         database.write("UPDATE runs SET state = 'paused' WHERE state = 'running'")
     except BaseException:
         database.close()
@@ -74,7 +75,7 @@ def _damaged() -> sqlite3.DatabaseError:
 
 
 def _set_aside(file: Path) -> None:
-    """Rename a damaged database with its journals."""
+    """Rename a damaged database file and its journal files, so that a new one can be created."""
     name = f"{file.name}.damaged-{datetime.now():%Y%m%d-%H%M%S}"
     for end in ("", "-wal", "-shm"):
         with suppress(FileNotFoundError):

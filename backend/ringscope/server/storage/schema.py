@@ -1,7 +1,8 @@
-"""The tables of the server's database, and the numbered migrations of older files.
+"""The tables of the server's database, and the numbered migrations that update older files.
 
-`PRAGMA user_version` has the number of the last migration. Release 0.6 left 0 or 1 there, with the
-tables below. A release that changes them adds a migration; none is ever changed or removed.
+`PRAGMA user_version` holds the number of the last applied migration. Files of release 0.6 have
+version 0 or 1, and the tables in `_TABLES`. To change the schema, add a migration. Never change or
+remove an existing migration.
 """
 
 from collections.abc import Callable, Mapping
@@ -75,25 +76,28 @@ _COLUMNS_OF_0_6 = {
 
 
 def _create_tables(database: Database) -> None:
-    """Create the tables of release 0.6, also in files of the releases before it."""
+    """Create the tables of release 0.6, and add the columns that older files lack."""
     _execute(database, _TABLES)
     _add_columns(database, "runs", _COLUMNS_OF_0_6)
 
 
 def _name_rules(database: Database) -> None:
-    """Give each run the number of its rules; runs before release 0.6 get the oldest ones."""
+    """Add the version of the simulation rules to each run. Existing runs get the oldest, 6."""
     _add_columns(database, "runs", {"rules": "INTEGER NOT NULL DEFAULT 6"})
 
 
 def _admit_guests(database: Database) -> None:
-    """Add the classroom, and owners; what exists belongs to those with the token."""
+    """Add tables for lectures and shared lessons, and an owner for runs and log gradings.
+
+    Existing rows get the empty owner, which stands for everyone who has the token.
+    """
     _execute(database, _CLASSROOM_TABLES)
     for table in ("runs", "log_gradings"):
         _add_columns(database, table, {"owner": "TEXT NOT NULL DEFAULT ''"})
 
 
 def _keep_readings(database: Database) -> None:
-    """Rewrite the few texts that would mean something else since release 0.8."""
+    """Rewrite stored scenarios and actions that release 0.8 would otherwise parse differently."""
     for table, column, rewrite in (
         ("scenarios", "text", as_stored),
         ("runs", "scenario", as_stored),
@@ -108,13 +112,16 @@ def _keep_readings(database: Database) -> None:
 
 
 def _add_grade_books(database: Database) -> None:
-    """Add the pages of single students, and the grades of programs."""
+    """Add a table for students' result pages, and a column for the grade books of programs."""
     _execute(database, _STUDENT_PAGES)
     _add_columns(database, "log_gradings", {"book": "BLOB"})
 
 
 def _mark_lesson_runs(database: Database) -> None:
-    """Mark the runs of lessons, which the page of releases up to 0.10 knew by their labels."""
+    """Add the column `of_lesson`, and set it for runs whose label starts with "Lesson: ".
+
+    Releases up to 0.10 recognised the runs of lessons by that label.
+    """
     _add_columns(database, "runs", {"of_lesson": "INTEGER NOT NULL DEFAULT 0"})
     database.write("UPDATE runs SET of_lesson = 1 WHERE label GLOB 'Lesson: *'")
 
@@ -125,13 +132,16 @@ def _execute(database: Database, statements: str) -> None:
 
 
 def _add_columns(database: Database, table: str, columns: Mapping[str, str]) -> None:
-    """Add the columns that a table lacks: release 0.6 may set `user_version` back to 1."""
+    """Add those of `columns` that the table does not have yet.
+
+    A migration can run twice, because release 0.6 may reset `user_version` to 1.
+    """
     present = {row[1] for row in database.rows(f"PRAGMA table_info({table})")}
     for column in columns.keys() - present:
         database.write(f"ALTER TABLE {table} ADD COLUMN {column} {columns[column]}")
 
 
-#: By the number that `user_version` has afterwards.
+#: The migrations, keyed by the value that `user_version` has after each.
 MIGRATIONS: dict[int, Callable[[Database], None]] = {
     1: _create_tables,
     2: _name_rules,
@@ -143,13 +153,14 @@ MIGRATIONS: dict[int, Callable[[Database], None]] = {
 
 
 class NewerFileError(Exception):
-    """The file was written by a newer release."""
+    """Raised if the database file was written by a newer release of Ringscope."""
 
 
 def migrate(database: Database, file: Path) -> None:
-    """Bring a file up to date: all missing migrations in one transaction, or none.
+    """Apply all missing migrations to the database in one transaction.
 
-    Until they are through, a copy of the file as it was is beside it. Raises `NewerFileError`.
+    A backup is kept next to `file` until they have succeeded. Raises `NewerFileError` if the file
+    was written by a newer release.
     """
     version, newest = database.value("PRAGMA user_version"), max(MIGRATIONS)
     if version > newest:
@@ -159,12 +170,14 @@ def migrate(database: Database, file: Path) -> None:
     if version == newest:
         return
     copy = file.with_name(f"{file.name}.before-migration")
-    copy.unlink(missing_ok=True)  # of a migration that was interrupted: the file is as it was
+    # An interrupted migration may have left a backup. It is not needed, because that transaction
+    # was rolled back.
+    copy.unlink(missing_ok=True)
     if has_data:
         database.copy_to(copy)
     with database.transaction():
         for number in missing:
             MIGRATIONS[number](database)
         database.write(f"PRAGMA user_version = {newest}")
-    with suppress(OSError):  # there is none, or a virus scanner is reading it
+    with suppress(OSError):  # There may be no backup, or a virus scanner may have it open.
         copy.unlink()

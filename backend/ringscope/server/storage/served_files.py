@@ -1,7 +1,8 @@
-"""The nodes and scenarios that the operator has named, read again whenever they are saved.
+"""Load the nodes and scenarios that were passed to `ringscope serve`, and reload them when saved.
 
-Only here does a server execute new code.  It keeps each version in a folder of its own, where
-worker processes find it, and old runs after a restart.
+This is the only way in which new code enters a server. Each version of a node is copied to a folder
+of the server, as `name@digest.py`. Worker processes load it from there, and so do old runs after a
+restart. Changes are detected by comparing *stamps*, which are made of file metadata.
 """
 
 import logging
@@ -28,7 +29,7 @@ from ringscope.testcases import is_node_file, is_solution, shipped, shipped_node
 
 _log = logging.getLogger(__name__)
 
-#: Seconds after which a file is loaded again if the machine was to blame, as for a full disk.
+#: Seconds until a file is loaded again after a system error, such as a full disk.
 RETRY_SECONDS = 5.0
 
 _DRIVER_FILES = [f"{stem}{ending}" for stem in REPLACED for ending in (".cpp", ".h")]
@@ -36,11 +37,14 @@ _NODE_LINE = re.compile(r"^[^#\n]*\bNODE\s*:\s*([\w-]+)", re.MULTILINE)
 
 
 class FileOffer(NamedTuple):
-    """What a server offers.
+    """The local files that a server should serve.
 
-    files: nodes and scenarios; one that names no node is played with the first of these.
-    folders: of nodes.  is_public: other machines reach the server, so it offers nothing else.
-    membership: a built-in protocol that keeps the member lists in `files`; None: as they say.
+    Attributes:
+        files: Nodes and scenarios. A scenario without a `NODE` uses the first of these nodes.
+        folders: Folders in which to look for additional nodes.
+        is_public: Whether other machines can reach the server. If so, no other nodes can be run,
+            not even the shipped examples.
+        membership: A built-in membership protocol to use for `files`, or None to use their own.
     """
 
     files: Sequence[Path] = ()
@@ -57,12 +61,16 @@ class SavedFolder(NamedTuple):
 
 
 class ServedFiles:
-    """The last version that could be loaded of each file of `offer`; code is kept in `folder`.
+    """Keeps the last version of each served file that loaded without an error.
 
-    scenarios: of these files, by path.
-    listeners: by client, what is called after a change.
-    before_build: is called before a saved solution is compiled, which leaves a core idle.
-    Raises `ScenarioError` if two files have one name.
+    Copies of the nodes' code are written to `folder`. The constructor raises `ScenarioError` if two
+    nodes have the same name.
+
+    Attributes:
+        scenarios: The scenario of each file, by path.
+        listeners: For each client id, a function that is called when the state of a file changes.
+        before_build: Called before a C++ solution is compiled. Compiling leaves a core idle, which
+            this function can use.
     """
 
     def __init__(self, offer: FileOffer, folder: Path) -> None:
@@ -72,14 +80,18 @@ class ServedFiles:
         self.before_build: Callable[[], object] = lambda: None
         self._files: dict[Path, ServedFile] = {}
         self._stamps: dict[Path, dict[Path, object]] = {}
-        self._needed: dict[Path, set[Path]] = {}  # by node, the paths that its loading looked at
-        self._origins: dict[tuple[str, str], Path] = {}  # by name and text, of all versions
-        self._retries: dict[Path, float] = {}  # when to load again what the machine has spoilt
+        # For each node, the paths that were accessed while loading it.
+        self._needed: dict[Path, set[Path]] = {}
+        # For the (name, text) of every version of a scenario, the file that it came from.
+        self._origins: dict[tuple[str, str], Path] = {}
+        # For each file that failed with a system error, the time of the next attempt.
+        self._retries: dict[Path, float] = {}
         self._lock = RLock()
         self._is_building = False
         _check_names(offer.files)
         for path in self.folder.glob("*.py"):
-            if "@" not in path.stem:  # an earlier server offered it
+            # A file without a digest means that an earlier server was serving this node.
+            if "@" not in path.stem:
                 path.unlink()
         self._exit = ExitStack()
         self._exit.enter_context(offering(self.folder, only=offer.is_public))
@@ -87,80 +99,99 @@ class ServedFiles:
         self.refresh()
 
     def close(self) -> None:
-        """Offer nothing any more."""
+        """Stop making the served nodes available to scenarios."""
         self._exit.close()
         _forget_parsed()
 
     def all(self) -> ServedFileList:
-        """Return the state of each file."""
+        """Return the current version and any load error of each served file."""
         return ServedFileList(list(self._files.values()))
 
     def named(self) -> list[ServedFile]:
-        """Return the state of the files that were named, without those in folders of nodes."""
+        """Return the files that were passed to the server directly, and not found in a folder."""
         return [self._files[path] for path in self._offer.files if path in self._files]
 
     @property
     def examples(self) -> dict[str, Path]:
-        """The files of the shipped nodes by name, but for those that a served file hides."""
+        """The paths of the shipped example nodes, by name.
+
+        A served file hides the example of the same name. A public server has no examples.
+        """
         names = {file.name for file in self._files.values()}
         found = {} if self._offer.is_public else shipped_nodes()
         return {name: path for name, path in found.items() if name not in names}
 
     def find_code(self, name: str) -> NodeCode | None:
-        """Return today's version of the served node `name`."""
+        """Return the last loaded version of the served node `name`, or None if there is none."""
         codes = (one.code for path, one in self.scenarios.items() if is_node_file(path))
         return next((code for code in filter(None, codes) if code.name == name), None)
 
     def find_folder(self, code: NodeCode) -> SavedFolder | None:
-        """Return where a C++ solution is, or None unless `code` is what was last saved there."""
+        """Return the folder or zip from which the C++ solution `code` was loaded.
+
+        Returns None if `code` is not a served C++ solution, or is not its latest saved version.
+        """
         for path, file in self._files.items():
             if file.node == code.reference and not file.error and is_solution(path):
-                # Live runs do not read the course's driver, but the official runs do.
+                # The stamp includes the course's driver, because official runs use it. Ringscope's
+                # own runs do not.
                 homes = sorted({needed.parent for needed in self._needed.get(path, ())})
                 driver = [_stamp(home / name) for home in homes for name in _DRIVER_FILES]
                 return SavedFolder(path, (code.reference, self._stamps.get(path), driver))
         return None
 
     def is_loading(self, name: str) -> bool:
-        """Return whether a solution is being built, or the node `name` has an unread save."""
+        """Return whether any node is being built, or node `name` was saved but not reloaded."""
         paths = (path for path in self._files if _name(path) == name)
         return self._is_building or any(self._stamp(p) != self._stamps.get(p) for p in paths)
 
     def name_of(self, code: NodeCode) -> RunName:
-        """Return the run of a node's own scenario; a named node has the membership of the offer."""
+        """Return the `RunName` that runs a node in its default scenario.
+
+        If the node was passed to the server directly, the server's membership option is applied.
+        """
         is_named = code.name in map(_name, filter(is_node_file, self._offer.files))
         return RunName(code, membership=self._offer.membership if is_named else None)
 
     def renew(self, old: Scenario) -> str:
-        """Return the text that `old` has with today's files."""
+        """Return the text of the scenario `old`, updated to the latest version of the files.
+
+        The text is unchanged if `old` uses neither a served file nor a served node.
+        """
         self.refresh()
         if path := self._origins.get((old.name, old.text)):
             return self.scenarios[path].text
         if old.code is None or (code := self.find_code(old.code.name)) is None:
             return old.text
         with suppress(ScenarioError):
-            if old.text == self.name_of(old.code).scenario.text:  # from before a restart
+            # The node's default scenario is missing from `_origins` after a restart.
+            if old.text == self.name_of(old.code).scenario.text:
                 return self.name_of(code).scenario.text
         return with_value(old.text, "NODE", code.reference)
 
     def keep(self, code: NodeCode) -> None:
-        """Keep this version; raises `ScenarioError` if it cannot be written."""
+        """Save a copy of this version of a node, so that workers and later reruns can load it.
+
+        Raises `ScenarioError` if the copy cannot be written.
+        """
         if not (self.folder / f"{code.reference}.py").exists():
             self._write(code.reference, code)
 
     def serve(self, path: Path) -> ServedFile:
-        """Serve one more file, or load it again; return its state."""
+        """Add a file to the served files, or reload it if already served. Return its state."""
         self._offer = self._offer._replace(files=[*dict.fromkeys([*self._offer.files, path])])
         self._stamps.pop(path, None)
         self.refresh()
         return self._files[path]
 
     def refresh(self, may_build: bool = True) -> None:
-        """Load the files that have changed, and tell the listeners.
+        """Reload the files that have changed, and call the listeners if their state changed.
 
-        may_build: whether to wait for a compiler; else the watcher of the files will do it all.
+        If `may_build` is false and a C++ solution has changed, nothing is reloaded, so that the
+        caller does not wait for the compiler. The background watcher reloads the files instead.
         """
-        if self._is_building:  # a compiler takes seconds; until then, the last version counts
+        # Compiling takes seconds. The previous version is used until it has finished.
+        if self._is_building:
             return
         with self._lock:
             for path in [path for path, due in self._retries.items() if due <= monotonic()]:
@@ -174,7 +205,7 @@ class ServedFiles:
                 return
             before, old, self._stamps = self.all(), self._stamps, stamps
             for path in sorted(stamps, key=lambda path: not is_node_file(path)):
-                # A scenario changes with its node.
+                # Scenarios are always reloaded, after the nodes, because they depend on them.
                 if not is_node_file(path) or (stamps[path] != old.get(path) and self._wants(path)):
                     self._load(path)
         if (files := self.all()) != before:
@@ -182,7 +213,7 @@ class ServedFiles:
                 listener(files)
 
     def _stamp(self, path: Path) -> dict[Path, object]:
-        """Return a value that changes when the file is saved, or one that it needs."""
+        """Return the stamps of a file and of all files that it depends on, by path."""
         return {one: _stamp(one) for one in (path, *self._needed.get(path, ()))}
 
     def _paths(self) -> Iterator[Path]:
@@ -192,13 +223,18 @@ class ServedFiles:
             yield from sorted(folder.glob("[!.]*.py"))
 
     def _wants(self, path: Path) -> bool:
-        """Return whether a `.py` is served: of several with one name, the first."""
+        """Return whether the node file at `path` should be served.
+
+        Of several nodes with the same name, only the first is served. An old version, named
+        `name@digest.py`, is not served, but is copied so that runs can use it.
+        """
         if path in self._offer.files or path in self._files:
             return True
         with suppress(ScenarioError, OSError):
             if "@" in path.stem:
                 self.keep(load_node(path))
-            elif has_node(path):  # a folder may have other programs, which must not be executed
+            # A folder may contain other Python programs, which must not be executed.
+            elif has_node(path):
                 return _name(path) not in map(_name, filter(is_node_file, self._files))
         return False
 
@@ -208,7 +244,7 @@ class ServedFiles:
             scenario = self._load_node(path) if is_node_file(path) else self._load_conf(path)
             self.scenarios[path] = scenario.with_(name=name)
             self._origins[name, scenario.text] = path
-        except Exception as failure:  # of any kind, or the other files would not be loaded
+        except Exception as failure:  # Catch every error, so that the other files are still loaded.
             error, line = _describe(failure, path), _blamed_line(failure, path)
             if isinstance(failure, OSError) or isinstance(failure.__cause__, OSError):
                 self._retries[path] = monotonic() + RETRY_SECONDS
@@ -230,7 +266,8 @@ class ServedFiles:
         needed = self._needed[path] = set()
         try:
             code = load_node(path, needed)
-        finally:  # with the stamps from before, so that a file saved meanwhile is read again
+        # Keep the stamps from before loading, so that a file saved meanwhile is read again.
+        finally:
             before = self._stamps[path]
             self._stamps[path] = {
                 one: before.get(one, now) for one, now in self._stamp(path).items()
@@ -243,7 +280,8 @@ class ServedFiles:
         finally:
             self._is_building = False
         self.keep(code)
-        if self.find_code(code.name) is None:  # else a public server could not parse its scenario
+        # A public server can only parse the node's scenario if this file exists.
+        if self.find_code(code.name) is None:
             self._write(code.name, code)
         scenario = self.name_of(code).scenario
         properties_of(scenario)
@@ -252,14 +290,14 @@ class ServedFiles:
         return scenario
 
     def _load_conf(self, path: Path) -> Scenario:
-        """Return a scenario with today's version of its node, even if it names an older one."""
+        """Load a scenario file with the latest version of its node, even if it names another."""
         named = _NODE_LINE.search(read_conf(path)) if path.suffix != ".jsonl" else None
         first = next(map(_name, filter(is_node_file, self._offer.files)), "")
         code = self.find_code(named[1] if named else first)
         return RunName.parse(path, code, membership=self._offer.membership).scenario
 
     def _free_name(self, path: Path) -> str:
-        """Return the name in the library, where a shipped scenario keeps its own."""
+        """Return a library name for the file that no shipped scenario or other file has."""
         taken = {*shipped(), *(one.name for other, one in self._files.items() if other != path)}
         name = _name(path).lstrip("_-") or "node"
         while name in taken:
@@ -297,7 +335,7 @@ def _blamed_line(failure: Exception, path: Path) -> int | None:
 
 
 def _forget_parsed() -> None:
-    """Let all texts be parsed again: their `NODE` may mean other code now, or none."""
+    """Clear the caches of parsed scenarios and lessons, as their `NODE` may have changed."""
     cached_scenario.cache_clear()
     forget_lessons()
 

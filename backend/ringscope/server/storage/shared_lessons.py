@@ -1,4 +1,4 @@
-"""Stores the files of lessons under codes, which make short addresses."""
+"""Store lesson files under short codes, so that they can be shared with a short URL."""
 
 from ringscope.server.ids import new_code
 from ringscope.server.problems import too_many
@@ -6,13 +6,19 @@ from ringscope.server.storage.database import Database
 
 
 class SharedLessons:
-    """The shared lessons in `database`. None makes room for another: its address may be printed."""
+    """Reads and writes shared lessons in the database.
+
+    A lesson is never deleted automatically, because its URL may have been printed.
+    """
 
     def __init__(self, database: Database) -> None:
         self._database = database
 
     def save(self, name: str, text: str, max_lessons: int) -> str:
-        """Store a file and return its code, the same for the same file; raises `ProblemError`."""
+        """Store a lesson file and return its code. The same name and text get the same code.
+
+        Raises `ProblemError` if `max_lessons` lessons are already stored.
+        """
         same = "SELECT code FROM lessons WHERE name = ? AND text = ?"
         if known := self._database.value(same, name, text):
             return str(known)
@@ -23,14 +29,14 @@ class SharedLessons:
         return code
 
     def names(self) -> dict[str, str]:
-        """Return the names of all files by code, oldest first."""
+        """Return a mapping from the code to the name of each lesson, oldest first."""
         return dict(self._database.rows("SELECT code, name FROM lessons ORDER BY rowid"))
 
     def find(self, code: str) -> tuple[str, str] | None:
-        """Return text and name of a file, None if it does not exist."""
+        """Return the text and name of the lesson with this code, or None if there is none."""
         rows = self._database.rows("SELECT text, name FROM lessons WHERE code = ?", code.lower())
         return rows[0] if rows else None
 
     def delete(self, code: str) -> bool:
-        """Delete a file; return whether it existed."""
+        """Delete the lesson with this code, and return whether it existed."""
         return self._database.write("DELETE FROM lessons WHERE code = ?", code.lower()) > 0

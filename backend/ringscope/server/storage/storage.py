@@ -1,11 +1,11 @@
-"""Stores scenarios, runs and grades in the server's database.
+"""Store scenarios, runs and grades in the server's database.
 
-A run is stored as its inputs only; everything else is computed again. Changes are durable before
-the call returns, with one exception: the tick that a run has reached is only handed to the
-operating system. A killed server loses the last second of it, a power cut some more.
+Runs are deterministic, so their states and events are not stored but computed again. Changes are
+flushed to disk before a method returns, except for the progress of a run (`update_run`). A killed
+server loses about the last second of progress, and a power cut may lose more.
 
-While the disk is full, changes raise `StorageFullError`, and the progress of runs is stored as soon
-as there is room again.
+While the disk is full, changes raise `StorageFullError`. The progress of runs is kept in memory
+instead, and is stored when there is space again.
 """
 
 import logging
@@ -31,10 +31,10 @@ from ringscope.simulation.inputs import RunInputs
 
 _log = logging.getLogger(__name__)
 T = TypeVar("T")
-#: A row of the database; its first column names it in warnings.
+#: A database row. Its first column identifies it in warnings.
 DatabaseRow: TypeAlias = tuple[Any, ...]
 
-#: Only the latest gradings are kept.
+#: How many of the newest gradings of scenarios are kept.
 _MAX_GRADINGS = 100
 _SELECT_RUNS = (
     "SELECT id, name, scenario, seed, rules, "
@@ -44,11 +44,15 @@ _SELECT_RUNS = (
 
 
 class Storage:
-    """The database in `folder`; `logs` stores graded logs there. Raises `CannotOpenError`."""
+    """Reads and writes the server's data in the database in `folder`.
+
+    Scenarios, runs and grades have methods here. Other data is in the attributes `logs`, `lessons`
+    and `lectures`. The constructor raises `CannotOpenError` if the folder cannot be used.
+    """
 
     def __init__(self, folder: Path) -> None:
         self._database = open_database(folder)
-        self._progress: dict[str, StoredRun] = {}  # by run id, not stored yet
+        self._progress: dict[str, StoredRun] = {}  # Unsaved progress, by run id.
         self.logs = LogStorage(self._database)
         self.lessons = SharedLessons(self._database)
         self.lectures = LectureStorage(self._database)
@@ -56,23 +60,23 @@ class Storage:
 
     @property
     def database(self) -> Database:
-        """The open file."""
+        """The underlying database connection."""
         return self._database
 
     @property
     def write_error(self) -> str | None:
-        """Why nothing can be stored at present; None if it can."""
+        """Why the last write failed, such as a full disk, or None if it succeeded."""
         return self._database.write_error
 
     def retry_writes(self) -> None:
-        """Store the progress for which there was no room before."""
+        """If the last write failed, test the disk again and store the runs' unsaved progress."""
         if self._database.write_error:
             with suppress(StorageFullError):
                 self._database.write(f"PRAGMA user_version = {max(MIGRATIONS)}")
                 self._store_progress()
 
     def close(self) -> None:
-        """Close the file."""
+        """Try to store any unsaved progress, and close the database."""
         self.retry_writes()
         if self._progress:
             lost = len(self._progress)
@@ -87,12 +91,12 @@ class Storage:
         return dict(self._database.rows("SELECT name, text FROM scenarios ORDER BY name"))
 
     def scenario(self, name: str) -> str | None:
-        """Return the text of an uploaded scenario, None if it does not exist."""
+        """Return the text of an uploaded scenario, or None if it does not exist."""
         text: str | None = self._database.value("SELECT text FROM scenarios WHERE name = ?", name)
         return text
 
     def save_scenario(self, name: str, text: str) -> None:
-        """Store a scenario; replaces the one with this name."""
+        """Store a scenario, replacing any stored scenario of the same name."""
         self._database.write("INSERT OR REPLACE INTO scenarios VALUES (?, ?)", name, text)
 
     def delete_scenario(self, name: str) -> None:
@@ -107,12 +111,12 @@ class Storage:
         return [*_readable(self._run, rows, "run")]
 
     def run(self, run: str) -> StoredRun | None:
-        """Return the run with this id, None if it does not exist."""
+        """Return the run with this id, or None if it does not exist."""
         rows = self._database.rows(_SELECT_RUNS + "WHERE id = ?", run)
         return next(_readable(self._run, rows, "run"), None)
 
     def add_run(self, run: StoredRun) -> None:
-        """Store a new run with its actions, all or nothing."""
+        """Store a new run and its injected actions in one transaction."""
         inputs = run.inputs
         with self._database.transaction():
             self._database.write(
@@ -128,7 +132,10 @@ class Storage:
                 self.add_action(run.id, number, line)
 
     def update_run(self, run: StoredRun) -> None:
-        """Store tick, state, speed and error of a run; later if there is no room now."""
+        """Store the tick, state, speed and error of a run.
+
+        If the disk is full, the values are kept in memory until `retry_writes` succeeds.
+        """
         self._progress[run.id] = run
         if self.write_error is None:
             with suppress(StorageFullError):
@@ -144,22 +151,22 @@ class Storage:
         self._progress.clear()
 
     def add_action(self, run: str, number: int, line: str) -> None:
-        """Store the injected action `number` of a run, counted from 0."""
+        """Store an injected action of a run. `number` is its index in the run, from 0."""
         self._database.write("INSERT INTO actions VALUES (?, ?, ?)", run, number, line)
 
     def delete_action(self, run: str, number: int) -> None:
-        """Delete the injected action `number` of a run."""
+        """Delete the injected action with the index `number` from a run."""
         self._database.write("DELETE FROM actions WHERE run = ? AND number = ?", run, number)
 
     def label_run(self, run: str, label: str) -> None:
-        """Store the label of a run; one that a user has named is no longer a lesson's."""
+        """Store a user's label for a run. The run then no longer counts as part of a lesson."""
         self._database.write("UPDATE runs SET label = ?, of_lesson = 0 WHERE id = ?", label, run)
 
     def delete_run(self, run: str) -> None:
-        """Delete a run with its actions and grade. Its parent becomes the parent of its branches.
+        """Delete a run with its actions and its grade.
 
-        They share with it what both the run and they shared with each other. Without a parent they
-        become roots.
+        Its branches become branches of its parent, forking at the earlier of the two fork ticks. If
+        the run has no parent, its branches become independent runs.
         """
         deleted = self.run(run)
         if deleted is None:
@@ -185,19 +192,19 @@ class Storage:
     # --- grades ----------------------------------------------------------------------------------
 
     def save_grade(self, grade: RunGrade) -> None:
-        """Store the grade of a run; replaces an earlier one."""
+        """Store the grade of a run, replacing any earlier grade."""
         encoded = msgspec.json.encode(grade)
         self._database.write("INSERT OR REPLACE INTO grades VALUES (?, ?)", grade.run, encoded)
 
     def grade(self, run: str) -> RunGrade | None:
-        """Return the stored grade of a run, None if there is none."""
+        """Return the stored grade of a run, or None if there is none."""
         grade = self._database.value("SELECT grade FROM grades WHERE run = ?", run)
         rows = [(run, grade)] if grade else []
         decode = msgspec.json.Decoder(RunGrade).decode
         return next(_readable(lambda row: decode(row[1]), rows, "grade of run"), None)
 
     def save_grading(self, grading: Grading) -> None:
-        """Store a grading; replaces its earlier state. The oldest gradings are deleted."""
+        """Insert or update a grading, and delete the oldest gradings if there are too many."""
         with self._database.transaction():
             self._database.write(
                 "INSERT INTO gradings (job, grading) VALUES (?, ?) "
@@ -211,7 +218,7 @@ class Storage:
             )
 
     def grading(self, job: str) -> Grading | None:
-        """Return a stored grading, None if there is none with this id."""
+        """Return the stored grading with the id `job`, or None if there is none."""
         grading = self._database.value("SELECT grading FROM gradings WHERE job = ?", job)
         return next(_gradings([(job, grading)] if grading else []), None)
 
@@ -224,7 +231,7 @@ class Storage:
 
 @lru_cache(maxsize=1024)
 def _run_inputs(name: str, text: str, seed: int, lines: tuple[str, ...], rules: int) -> RunInputs:
-    """Return run inputs that keep their parsed scenario for the next time the row is read."""
+    """Return a cached `RunInputs`, so that its scenario is not parsed on every read of a row."""
     return RunInputs(name, text, seed, lines, rules)
 
 
@@ -236,7 +243,10 @@ def _gradings(rows: Iterable[DatabaseRow]) -> Iterator[Grading]:
 def _readable(
     read: Callable[[DatabaseRow], T], rows: Iterable[DatabaseRow], what: str
 ) -> Iterator[T]:
-    """Yield the rows that `read` understands; the others stay in the file, and are logged."""
+    """Yield `read(row)` for each row. Rows that cannot be decoded are logged and skipped.
+
+    `what` names the kind of row in the log message.
+    """
     for row in rows:
         try:
             yield read(row)

@@ -1,4 +1,4 @@
-"""A run as the server stores it: its inputs, how far it has come, and its place in a family."""
+"""The database record of a run: its inputs, its progress, and the run that it branched from."""
 
 from collections.abc import Iterable
 
@@ -14,11 +14,17 @@ MAX_LABEL = 80
 
 
 class StoredRun(msgspec.Struct, frozen=True):
-    """A run of this server.
+    """The database record of a run.
 
-    `parent`: the run that it branched off after `forked_at` ticks. `label`: its name, given by a
-    user. `error`: why it broke, or why the server paused it. `owner`: see `Caller.owner`.
-    `of_lesson`: a lesson has started and labelled it.
+    Attributes:
+        tick: The number of ticks that have been computed.
+        speed: The requested ticks per second, where 0 means as fast as possible.
+        error: Why the run is broken, or why the server paused it.
+        parent: The id of the run that this run branched from, if any.
+        forked_at: The number of ticks that it shares with its parent.
+        label: A name for the run, given by a user or a lesson.
+        owner: The key of the guest who started it, or empty if it was started with the token.
+        of_lesson: Whether a lesson started and labelled it.
     """
 
     id: str
@@ -35,7 +41,10 @@ class StoredRun(msgspec.Struct, frozen=True):
     of_lesson: bool = False
 
     def info(self, with_text: bool = True) -> RunInfo:
-        """Return what the page shows of the run; see `run_info`."""
+        """Return the run's settings and progress for clients.
+
+        If `with_text` is false, long fields such as the scenario text are left empty.
+        """
         return run_info(
             self.inputs, self.id, self.tick, self.state, speed=self.speed, created=self.created,
             error=self.error, parent=self.parent, forked_at=self.forked_at, label=self.label,
@@ -53,7 +62,10 @@ def new_run(
     owner: str = "",
     of_lesson: bool = False,
 ) -> StoredRun:
-    """Return a new run, to be computed up to `tick` and paused there; raises `ProblemError`."""
+    """Return the record of a new run that is paused at `tick`. Nothing is computed or stored.
+
+    Raises `ProblemError` if the tick, speed or label is invalid.
+    """
     if not 0 <= tick <= inputs.ticks:
         raise invalid(f"tick {tick} is not between 0 and {inputs.ticks}, the end of the run")
     return StoredRun(
@@ -63,9 +75,10 @@ def new_run(
 
 
 def family(run: str, runs: Iterable[StoredRun], guest: str = "") -> list[StoredRun]:
-    """Return the family of `run` among `runs`, which are sorted by age: the root, then branches.
+    """Return the tree of branches that `run` belongs to: the root, then its descendants by age.
 
-    Without the branches of other guests than `guest`, unless `run` descends from one of theirs.
+    `runs` must be sorted oldest first. `guest` is the caller's guest key. Branches of other guests
+    are left out, unless `run` is or descends from one of their runs.
     """
     by_id = {one.id: one for one in runs}
     root = by_id[run]
@@ -74,14 +87,18 @@ def family(run: str, runs: Iterable[StoredRun], guest: str = "") -> list[StoredR
         root = by_id[root.parent]
         owners.add(root.owner)
     members = {root.id: root}
-    for one in by_id.values():  # a branch is younger than its parent
+    # One pass is enough, because a branch is younger than its parent.
+    for one in by_id.values():
         if one.parent in members and one.owner in owners:
             members[one.id] = one
     return list(members.values())
 
 
 def check_label(label: str) -> str:
-    """Return `label` without blanks around it; raises `ProblemError` if it is not a label."""
+    """Return `label` without surrounding whitespace.
+
+    Raises `ProblemError` if it is too long or contains unprintable characters.
+    """
     label = label.strip()
     if len(label) > MAX_LABEL:
         raise invalid(f"a label has at most {MAX_LABEL} characters, not {len(label)}")
@@ -91,9 +108,9 @@ def check_label(label: str) -> str:
 
 
 def check_speed(speed: float) -> float:
-    """Return `speed`, in ticks per second; raises `ProblemError` if it is not a speed.
+    """Return `speed` unchanged, or raise `ProblemError` if it is out of range.
 
-    0: as fast as possible.
+    A speed is in ticks per second, where 0 means as fast as possible.
     """
     if not 0 <= speed <= 10_000 or 0 < speed < 0.01:
         raise invalid(f"a speed is 0 or from 0.01 to 10000 ticks a second, not {speed:g}")
