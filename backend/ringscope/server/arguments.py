@@ -21,8 +21,8 @@ def arguments_of(function: Callable[..., Any]) -> type[msgspec.Struct]:
     """
     hints = get_type_hints(function, include_extras=True)
     fields = [
-        (name, hints[name]) if one.default is one.empty else (name, hints[name], one.default)
-        for name, one in list(signature(function).parameters.items())[1:]
+        (name, hints[name]) if param.default is param.empty else (name, hints[name], param.default)
+        for name, param in list(signature(function).parameters.items())[1:]
     ]
     return msgspec.defstruct(
         "".join(word.capitalize() for word in function.__name__.split("_")),

@@ -157,14 +157,16 @@ class Lectures:
         Raises `ProblemError` if the question is closed, the choice does not exist, or too many
         phones have voted.
         """
-        lecture, most = self._find(code), self._limits.phones
+        lecture, max_phones = self._find(code), self._limits.phones
         if poll != lecture.shown or lecture.polls[poll].revealed:
             raise conflict("this question is closed, so the answer was not counted", "ended")
         if choice >= (choices := len(lecture.polls[poll].question.choices)):
             raise invalid(f"the question has the choices 0 to {choices - 1}, not {choice}")
         is_new = not self._storage.votes_of(lecture.code, phone)
-        if is_new and self._storage.voters(lecture.code) >= most:
-            raise too_many(f"{most} phones have voted already, which is the most", "too-large")
+        if is_new and self._storage.voters(lecture.code) >= max_phones:
+            raise too_many(
+                f"{max_phones} phones have voted already, which is the most", "too-large"
+            )
         self._storage.save_vote(lecture.code, phone, poll, choice)
         return self.ballot(code, phone)
 
@@ -199,7 +201,7 @@ def _polls(lecture: StoredLecture) -> list[Poll]:
     for number, stored in enumerate(lecture.polls):
         choices = stored.question.choices
         right = [choice.right for choice in choices].index(True) if stored.revealed else None
-        polls.append(Poll(number, stored.question.ask, [one.text for one in choices], right))
+        polls.append(Poll(number, stored.question.ask, [choice.text for choice in choices], right))
     return polls
 
 
@@ -210,7 +212,7 @@ def _ballot(lecture: StoredLecture, votes: dict[int, int]) -> Ballot:
     if poll and poll.right is not None:
         choices = lecture.polls[poll.number].question.choices
         because = choices[votes.get(poll.number, poll.right)].because
-    hits = [votes.get(one.number) == one.right for one in polls if one.right is not None]
+    hits = [votes.get(asked.number) == asked.right for asked in polls if asked.right is not None]
     choice = votes.get(poll.number) if poll else None
     return Ballot(
         lecture.title, lecture.version, poll, choice, because, sum(hits), len(hits), lecture.over

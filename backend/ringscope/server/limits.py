@@ -47,7 +47,7 @@ def _peers_named(line: str) -> int:
     line = normalize(line).upper()
     words = _VERB.search(line)
     action = words and (VERBS.get(" ".join(words.groups())) or VERBS.get(words[1]))
-    if not action or any(one.name == "key" for one in action.parameters()):
+    if not action or any(param.name == "key" for param in action.parameters()):
         return 0
     line = re.split(r"\s#", line)[0]
     if "FROM" in line:  # In "FROM a TO b", the first TO does not form a range.
@@ -150,20 +150,20 @@ class ServerLimits:
             raise invalid(f"{name}.conf has more than {self.upload} characters", "too-large")
         timeline = timeline_of(text)
         named = sum(map(_peers_named, timeline))
-        for found, what, limit in (
+        for found, template, limit in (
             (len(timeline), "has {} lines", self.timeline),
             (named, "names {} peers", self.named),
         ):
             if found > limit:
                 raise invalid(
-                    f"{name}.conf: the timeline {what.format(found)}, but this server takes at "
+                    f"{name}.conf: the timeline {template.format(found)}, but this server takes at "
                     f"most {limit}; `ringscope run` takes more",
                     "too-large",
                 )
 
     def check(self, scenario: Scenario) -> None:
         """Raise `ProblemError` if a scenario is too large for a server."""
-        for what, value, limit in (
+        for setting, value, limit in (
             ("MAX_NNB", scenario.peers, self.peers),
             ("TICKS", scenario.ticks, self.ticks),
             ("KEYS", scenario.keys, self.keys),
@@ -171,7 +171,7 @@ class ServerLimits:
         ):
             if value > limit:
                 raise invalid(
-                    f"{scenario.name}.conf: {what} is {value}, but this server takes at most "
+                    f"{scenario.name}.conf: {setting} is {value}, but this server takes at most "
                     f"{limit}; `ringscope run` takes more",
                     "too-large",
                 )
@@ -202,7 +202,7 @@ class ServerLimits:
                 inputs.scenario.capabilities.check_choices(action)
         except ScenarioError as error:
             raise invalid(str(error), "invalid-action") from None
-        if any(isinstance(one, Join) and one.peer > self.peers for one in actions):
+        if any(isinstance(action, Join) and action.peer > self.peers for action in actions):
             raise too_many(f"a run on this server takes at most {self.peers} peers", "too-large")
         size = len(inputs.conf.encode()) + len("\n".join(map(str, actions)).encode())
         if size + _COMMENT_BYTES > MAX_FILE:

@@ -86,7 +86,7 @@ def share_lesson(server: Services, text: LessonText, name: LessonName = "lesson"
 @rest("GET /api/shared-lessons")
 def list_shared_lessons(server: Services) -> list[SharedLesson]:
     """List the shared lessons, with the codes of their short URLs."""
-    return [SharedLesson(*one) for one in server.storage.lessons.names().items()]
+    return [SharedLesson(*entry) for entry in server.storage.lessons.names().items()]
 
 
 @rest("DELETE /api/shared-lessons/<code>")

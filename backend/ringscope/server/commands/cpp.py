@@ -29,8 +29,10 @@ def read_variables(
     session = server.runs.find(run)
     if after > session.tick:
         raise invalid(f"only {session.tick} ticks have been computed yet, not {after}")
-    [found] = session.run_query(look_into(session.inputs, peer, after), server.caller.is_connected)
-    return found
+    [variables] = session.run_query(
+        look_into(session.inputs, peer, after), server.caller.is_connected
+    )
+    return variables
 
 
 @rest("GET /api/runs/<run>/review")
@@ -60,10 +62,10 @@ def prepare_debugger(server: Services, run: RunId) -> DebugCommand:
     if scenario.code is None or not scenario.capabilities.writes_log:
         return DebugCommand(None)
     files, reference = server.files, scenario.code.reference
-    served = (path for path, one in files.scenarios.items() if one.node == reference)
+    served = (path for path, loaded in files.scenarios.items() if loaded.node == reference)
     node = next(filter(Path.is_dir, served), files.folder / f"{reference}.py")
     (folder := files.folder.with_name("debug")).mkdir(exist_ok=True)
-    for old in sorted(folder.glob("*.conf"), key=lambda one: -one.stat().st_mtime)[_KEPT_CONFS:]:
+    for old in sorted(folder.glob("*.conf"), key=lambda file: -file.stat().st_mtime)[_KEPT_CONFS:]:
         old.unlink()
     replace_file(conf := folder / f"{info.run_id}.conf", info.conf.encode())
     return DebugCommand(RunName.parse(conf, node.resolve()).command("debug"))

@@ -107,8 +107,8 @@ def grade_scenarios(
         )
     server.gradings.check_count(len(given))
     if membership and not (given or node):
-        given = [Conf(one, server.library.shipped_text(one)) for one in COURSE_SCENARIOS]
-    files = [file for one in given for file in _to_grade(server, one, node, membership)]
+        given = [Conf(test, server.library.shipped_text(test)) for test in COURSE_SCENARIOS]
+    files = [file for choice in given for file in _to_grade(server, choice, node, membership)]
     if node and not files:
         files = _own_scenarios(server, node, membership)
     grading = server.gradings.start(files, seeds)
@@ -128,13 +128,13 @@ def _to_grade(
         return [(conf.name, conf.text)]
     conf = choose_scenario(server, given, None, None, node, membership)
     scenarios = scenarios_to_grade([server.library.check(conf.text, conf.name)])
-    return [(one.name, one.text) for one in scenarios]
+    return [(scenario.name, scenario.text) for scenario in scenarios]
 
 
 def _own_scenarios(server: Services, node: str, membership: str | None) -> list[tuple[str, str]]:
     try:
         runs = runs_to_grade(served_run(server, node, membership))
-        return [(one.scenario.name, one.scenario.text) for one in runs]
+        return [(run.scenario.name, run.scenario.text) for run in runs]
     except ScenarioError as error:
         raise invalid(str(error), "invalid-scenario") from None
 
@@ -200,7 +200,7 @@ def grade_logs(
 ) -> Annotated[GzippedGrading, LogGrading]:
     """Grade uploaded log files, or zip archives of log files."""
     tables = {"roster": roster, "corrections": corrections}
-    kinds = [one for one in TESTS if kind in (one, "both")]
+    kinds = [assignment for assignment in TESTS if kind in (assignment, "both")]
     choices = StaffChoices(kinds, [column] if column else [])
     owner = server.caller.owner
     return server.log_gradings.grade(log, conf, rubric, owner, edition, tables, choices)

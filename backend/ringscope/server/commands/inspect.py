@@ -183,10 +183,12 @@ def list_messages(
 ) -> Annotated[bytes, MessageWindow]:
     """List the messages sent in ticks `from` to `to - 1` that match all filters."""
     session = _computed(server, run)
-    if kind is not None and (own := session.inputs.scenario.message_kinds) is not None:
-        of_any_protocol = (one.name for protocol in PROTOCOLS.values() for one in protocol.kinds)
+    if kind is not None and (kinds := session.inputs.scenario.message_kinds) is not None:
+        of_any_protocol = (
+            known.name for protocol in PROTOCOLS.values() for known in protocol.kinds
+        )
         try:
-            read_choice(kind, {folded(one): one for one in (*own, *of_any_protocol)}.values())
+            read_choice(kind, {folded(name): name for name in (*kinds, *of_any_protocol)}.values())
         except UnreadableError as error:
             raise invalid(f"kind {error}") from None
     query = MessageQuery(
@@ -220,8 +222,8 @@ def why(
     Give exactly one subject: a suspected, removed or listed peer (together with the observing peer
     `by`), an operation, a message, a key, an incident, a grading check, or a violated property.
     """
-    asked_for = suspect, removed, operation, message, incident, check, violated, listed, key
-    if sum(one is not None for one in asked_for) != 1:
+    subjects = suspect, removed, operation, message, incident, check, violated, listed, key
+    if sum(subject is not None for subject in subjects) != 1:
         raise invalid(
             "give one of suspect (with by), removed (with by), listed (with by), operation, "
             "message, key, incident, check and violated"
@@ -234,8 +236,8 @@ def why(
     if check is not None:
         session = _computed(server, run)
         until = session.tick if tick is None else min(tick, session.tick)
-        asked = tasks.answer_about_check(session.inputs, check, until, tick is not None)
-        return _run(server, session, asked)
+        task = tasks.answer_about_check(session.inputs, check, until, tick is not None)
+        return _run(server, session, task)
     query: Query
     if violated is not None:
         query = WhyProperty(violated)

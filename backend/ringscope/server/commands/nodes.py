@@ -57,12 +57,13 @@ def renew(server: Services, run: RunId) -> RunInfo:
     inputs = server.library.run_inputs(text, scenario.name, seed)
     for action in old.inputs.actions:
         with suppress(ProblemError):  # Skip actions that are not valid in the changed scenario.
-            [again] = server.limits.parse_actions(inputs, action.text, action.tick)
-            inputs = inputs.with_action(again)
+            [parsed] = server.limits.parse_actions(inputs, action.text, action.tick)
+            inputs = inputs.with_action(parsed)
     new = new_run(
         inputs, min(old.tick, inputs.ticks), old.speed, label=old.label, of_lesson=old.of_lesson
     )
-    return server.runs.start(new, old.state != "running", server.caller.address).info()
+    paused = old.state != "running"
+    return server.runs.start(new, paused, server.caller.address).info()
 
 
 class Determinism(msgspec.Struct, frozen=True):
@@ -98,8 +99,8 @@ def list_course_scenarios(
     """List the course's scenarios that grade a node. They belong to MP1, to MP2 or to both."""
     server.files.refresh()
     try:
-        tests = (one.scenario for one in server.files.name_of(find_node(node)).course_tests())
-        return [NodeScenario(one.name, one.text) for one in tests]
+        tests = (run.scenario for run in server.files.name_of(find_node(node)).course_tests())
+        return [NodeScenario(test.name, test.text) for test in tests]
     except ScenarioError as error:
         raise invalid(str(error)) from None
 

@@ -291,9 +291,9 @@ def unwatch(server: Services, run: str) -> Done:
 def seek(server: Services, run: str, tick: int) -> Frame:
     """Get the state of `run` after `tick` ticks, as a frame without history."""
     _check_reads(server)
-    found = server.runs.get_viewable(run)
-    snapshot: Any = msgspec.Raw(found.snapshot(tick))
-    return Frame(run, 0, True, found.state, snapshot, None)
+    viewable = server.runs.get_viewable(run)
+    snapshot: Any = msgspec.Raw(viewable.snapshot(tick))
+    return Frame(run, 0, complete=True, state=viewable.state, snapshot=snapshot, history=None)
 
 
 def _check_reads(server: Services) -> None:

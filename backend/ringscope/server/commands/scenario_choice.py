@@ -109,7 +109,7 @@ def has_lost_line_ends(text: str) -> bool:
         return False
     text = text.lstrip("\ufeff")
     comment = text.find("#")
-    starts = (found.start() for found in _LINE_START.finditer(text) if found.start())
+    starts = (match.start() for match in _LINE_START.finditer(text) if match.start())
     return any(0 <= comment < start or text[start - 1].isalnum() for start in starts)
 
 

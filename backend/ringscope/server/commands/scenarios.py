@@ -125,8 +125,8 @@ def recognize_file(server: Services, file: Any) -> RecognizedFile:
 
     Nothing is stored.
     """
-    given, data = file
-    kind, name = kind_of(data, given), clean_name(given)
+    file_name, data = file
+    kind, name = kind_of(data, file_name), clean_name(file_name)
     if kind in ("log", "archive"):
         return RecognizedFile(kind, name)
     try:
@@ -138,7 +138,7 @@ def recognize_file(server: Services, file: Any) -> RecognizedFile:
     if kind == "scenario":
         with suppress(ProblemError):  # Errors are reported later, when the scenario is started.
             notes += server.library.check(saved.text, name).notes
-    renamed = renaming_notes(given) if kind in ("scenario", "lesson") else ()
+    renamed = renaming_notes(file_name) if kind in ("scenario", "lesson") else ()
     return RecognizedFile(kind, name, saved.text, (*renamed, *decoded.notes, *notes, *saved.notes))
 
 
@@ -209,6 +209,6 @@ def edit_lesson(
     if len(text) > MAX_FILE:
         raise invalid(f"a lesson has at most {MAX_FILE} characters; shorten it", "invalid-lesson")
     by_scenes = not isinstance(file, str)
-    played = server.lessons.play(text, name, server.caller, by_scenes, is_stored=is_stored)
-    lesson = msgspec.json.decode(played, type=Lesson)
+    encoded = server.lessons.play(text, name, server.caller, by_scenes, is_stored=is_stored)
+    lesson = msgspec.json.decode(encoded, type=Lesson)
     return EditedLesson(text, parse_source(text), lesson)

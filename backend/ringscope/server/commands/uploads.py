@@ -61,10 +61,10 @@ class Conf(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 def content(request: Request) -> bytes:
     """Return the request body. Raises `RequestEntityTooLarge` if it exceeds the size limit."""
-    read = request.get_data()
+    body = request.get_data()
     if request.content_length is None and request.environ["wsgi.input"].read(1):
         raise RequestEntityTooLarge
-    return read
+    return body
 
 
 def json_body(request: Request) -> dict[str, Any]:
@@ -117,11 +117,11 @@ def _form(
     for text in texts:
         if text in request.files:
             raise bad_request(f"field `{text}` holds a file and no text")
-    if not (found := request.files.getlist(files)):
+    if not (uploads := request.files.getlist(files)):
         raise bad_request(f"no file was sent; send files in fields `{files}`")
-    if all(is_node_name(file.filename or "") for file in found):
+    if all(is_node_name(file.filename or "") for file in uploads):
         raise no_code()
-    return found
+    return uploads
 
 
 # --- scenarios -----------------------------------------------------------------------------------
@@ -321,7 +321,7 @@ def _programs(request: Request, limits: ServerLimits) -> dict[str, Any]:
         )
     sent = request.files.getlist
     return {
-        "file": {name: [(one.filename or "", one.save) for one in sent(name)] for name in fields}
+        "file": {name: [(file.filename or "", file.save) for file in sent(name)] for name in fields}
     }
 
 

@@ -34,7 +34,7 @@ def look_into(
     kinds of query.
     """
 
-    def own_rerun() -> Rerun:
+    def new_rerun() -> Rerun:
         rerun = inputs.rerun()
 
         def new_cluster() -> Cluster:
@@ -43,10 +43,10 @@ def look_into(
 
         return dataclasses.replace(rerun, new_cluster=new_cluster)
 
-    rerun = context.cached(("variables", inputs), own_rerun)
+    rerun = context.cached(("variables", inputs), new_rerun)
     with dataclasses.replace(rerun, yield_now=context.yield_now).cluster_at(after) as cluster:
-        found = cluster.hosting.variables(after - 1, peer)
-    yield Variables(peer, after, found)
+        variables = cluster.hosting.variables(after - 1, peer)
+    yield Variables(peer, after, variables)
 
 
 class Remarks(msgspec.Struct, frozen=True):

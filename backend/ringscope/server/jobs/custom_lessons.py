@@ -28,8 +28,8 @@ def invalid_lesson(error: LessonError, by_scenes: bool = False) -> ProblemError:
     instead of the line.
     """
     if by_scenes:
-        said = f"Scene {error.step.number}: {error.reason}" if error.step else str(error)
-        return invalid(said, "invalid-lesson")
+        message = f"Scene {error.step.number}: {error.reason}" if error.step else str(error)
+        return invalid(message, "invalid-lesson")
     return invalid(str(error), "invalid-lesson", error.line)
 
 

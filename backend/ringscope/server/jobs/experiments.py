@@ -60,12 +60,16 @@ def measure_experiment(
     plot fill in evenly. The results are yielded in batches.
     """
     scenario = parse_scenario(text, name)
-    variable = [one for one in scenario.settings if one not in _FIXED]
+    variable = [setting for setting in scenario.settings if setting not in _FIXED]
     if unknown := [setting for setting in vary if setting not in variable]:
         raise invalid(f"{unknown[0][:40]!r} cannot be varied; choose among {', '.join(variable)}")
-    variants = [(one, _varied(scenario, one, limits)) for one in combinations(vary)]
+    variants = [(values, _varied(scenario, values, limits)) for values in combinations(vary)]
     fields = [scenario.settings[setting].field for setting in vary]
-    notes = (note for _, one in variants for note in (*one.idle_words, *note_varied(one, fields)))
+    notes = (
+        note
+        for _, variant in variants
+        for note in (*variant.idle_words, *note_varied(variant, fields))
+    )
     if sentences := NotedText(text, tuple(dict.fromkeys(notes))).sentences(name):
         yield ExperimentProgress([], notes=sentences)
     # Counting hops requires tracing every message. That is only worth the cost for a node that
@@ -88,8 +92,8 @@ def _varied(scenario: Scenario, values: Mapping[str, str], limits: ServerLimits)
     try:
         # Parse the values first. If they were inserted as text, they could add extra lines.
         known = scenario.settings
-        read: dict[str, Any] = {known[k].field: known[k].read(v) for k, v in values.items()}
-        varied = scenario.with_(**read)
+        fields: dict[str, Any] = {known[k].field: known[k].read(v) for k, v in values.items()}
+        varied = scenario.with_(**fields)
         limits.check(varied)
         check_determinism(varied)
     except ScenarioError as error:

@@ -76,7 +76,7 @@ def confirm_reports(
     parsed = [parse_scenario(text, name) for name, text in scenarios]
     paths = {reference: Path(folder) for reference, folder in folders.items()}
     decided = decide_grading(parsed, reports, paths, explains=False)
-    yield Decided(decided.reports, [found.summary for found in decided.confirmations])
+    yield Decided(decided.reports, [confirmation.summary for confirmation in decided.confirmations])
 
 
 class GradingJobs(Jobs[Grading]):
@@ -131,15 +131,15 @@ class GradingJobs(Jobs[Grading]):
                 "too-large",
             )
         worker = self._workers.start("gradings")
-        names = [one.name for one in scenarios]
-        nodes = [*dict.fromkeys(one.code.name for one in scenarios if one.code)]
+        names = [scenario.name for scenario in scenarios]
+        nodes = [*dict.fromkeys(scenario.code.name for scenario in scenarios if scenario.code)]
         grading = Grading(new_id(), "running", f"{first}-{last}", names, 0, runs, (), nodes=nodes)
         try:
             self._storage.save_grading(grading)
         except StorageFullError:
             worker.close()
             raise
-        texts = [(one.name, one.text) for one in scenarios]
+        texts = [(scenario.name, scenario.text) for scenario in scenarios]
 
         def decide(reports: Sequence[Report]) -> Decided:
             solutions = {s.code for s in scenarios if s.code and needs_confirmation(s)}
@@ -154,8 +154,8 @@ class GradingJobs(Jobs[Grading]):
 
     def check_count(self, scenarios: int) -> None:
         """Raise `ProblemError` if this number of scenarios is too large for one grading."""
-        if scenarios > (most := self._limits.grade_files):
-            raise too_many(f"a grading takes at most {most} scenarios", "too-large")
+        if scenarios > (limit := self._limits.grade_files):
+            raise too_many(f"a grading takes at most {limit} scenarios", "too-large")
 
     def default_wait(self, grading: Grading) -> float:
         """Return how many seconds a request waits for `grading` by default: 0 for many seeds."""

@@ -107,7 +107,7 @@ class HuntJobs(Jobs[Hunt]):
         worker = self._workers.start("hunts", for_guest=for_guest)
         declared, kept = scenario.capabilities.assumptions, scenario.assumptions.declared
         assumptions = [
-            Assumption(one, declared.describe(one), one not in kept) for one in declared.declared
+            Assumption(key, declared.describe(key), key not in kept) for key in declared.declared
         ]
         node, text = scenario.code.reference if scenario.code else None, scenario.text
         hunt = Hunt(new_id(), "running", name, assumptions=assumptions, node=node)
@@ -125,7 +125,11 @@ class HuntJobs(Jobs[Hunt]):
         if hunt.state == "running":
             return hunt
         findings, last = [*hunt.findings], hunt.smallest
-        if hunt.state == "cancelled" and last and all(one.run != last.run for one in findings):
+        if (
+            hunt.state == "cancelled"
+            and last
+            and all(finding.run != last.run for finding in findings)
+        ):
             findings.append(last)
         return replace(hunt, shrinking=False, findings=findings, smallest=None)
 

@@ -86,10 +86,10 @@ class Jobs(ABC, Generic[Job]):
         """
         deadline, last = self._runtime.now() + seconds, None
         while True:
-            found = self.find(job)
-            if found != last:
-                yield (last := found)
-            if found.state != "running" or self._runtime.now() >= deadline:
+            current = self.find(job)
+            if current != last:
+                yield (last := current)
+            if current.state != "running" or self._runtime.now() >= deadline:
                 return
             if not wanted():
                 self.cancel(job)

@@ -95,16 +95,18 @@ def grade_logs(
         roster, choices = uploaded_tables(upload.tables, upload.choices)
     except IntakeError as error:
         raise invalid(str(error)) from None
-    found = _log_class(upload, limits, roster)
-    grades = [*map(grade, found.sets)]
-    owned = zip((log_set.student for log_set in found.sets), grades, strict=True)
+    log_class = _log_class(upload, limits, roster)
+    grades = [*map(grade, log_class.sets)]
+    owned = zip((log_set.student for log_set in log_class.sets), grades, strict=True)
     maxima = compute_maxima(upload.edition, is_strict=upload.rubric == "strict")
-    sheet = MarkSheet.of_logs(owned, roster, choices, found.inventory, maxima)
+    sheet = MarkSheet.of_logs(owned, roster, choices, log_class.inventory, maxima)
     # Staff may change their choices later, so the mark sheet is stored too.
-    if found.inventory or choices.corrections:
-        yield from archiver.results([*zip(found.sets, grades, strict=True)], sheet=sheet)
+    if log_class.inventory or choices.corrections:
+        yield from archiver.results([*zip(log_class.sets, grades, strict=True)], sheet=sheet)
     else:
-        by_grade = {id(grade): log_set for log_set, grade in zip(found.sets, grades, strict=True)}
+        by_grade = {
+            id(grade): log_set for log_set, grade in zip(log_class.sets, grades, strict=True)
+        }
         pairs = sheet.pair_final_sets(grades)
         yield from archiver.results([(by_grade[id(source)], final) for source, final in pairs])
 
@@ -119,16 +121,16 @@ def _log_class(upload: LogUpload, limits: ServerLimits, roster: Roster | None) -
     scenario = parse_scenario(upload.conf[1], upload.conf[0]) if upload.conf else None
     files = {name: Path(path) for name, path in upload.files.items()}
     try:
-        found = uploaded_log_class(files, scenario, zip_limits(limits), roster)
+        log_class = uploaded_log_class(files, scenario, zip_limits(limits), roster)
     except IntakeError as error:
         raise invalid(str(error), "invalid-logs") from None
-    if len(found.sets) > max_sets:
+    if len(log_class.sets) > max_sets:
         raise invalid(
-            f"this server grades at most {max_sets} log sets at once, not {len(found.sets)}; "
+            f"this server grades at most {max_sets} log sets at once, not {len(log_class.sets)}; "
             "`ringscope grade-log` takes more",
             "too-large",
         )
-    return found
+    return log_class
 
 
 class _ReadLog(NamedTuple):

@@ -70,17 +70,17 @@ class LogGradings:
         """
         scenario = None
         if conf is not None:
-            found = self._library.find(conf.removesuffix(".conf"))
-            scenario = found.name, found.text
+            stored = self._library.find(conf.removesuffix(".conf"))
+            scenario = stored.name, stored.text
         grading = new_id()
         folder = self._folder / grading
         worker = self._workers.start("logs", for_guest=bool(owner))
         try:
             folder.mkdir(mode=0o700, parents=True)
             logs, saved = save_files(files, folder), {}
-            for field, some in (tables or {}).items():
+            for field, uploads in (tables or {}).items():
                 (folder / field).mkdir()
-                saved[field] = save_files(some, folder / field)
+                saved[field] = save_files(uploads, folder / field)
             staff = saved, choices or StaffChoices()
             upload = LogUpload(grading, now(), logs, scenario, rubric, edition, *staff)
             results = list(worker.results(grade_logs(upload, self._limits)))
@@ -93,8 +93,8 @@ class LogGradings:
 
     def store(self, results: Sequence[ArchivedLog | GradedUpload], owner: str) -> GzippedGrading:
         """Store the logs and grades that a grading task has yielded, and return the grades."""
-        [graded] = [one for one in results if isinstance(one, GradedUpload)]
-        logs = [one for one in results if isinstance(one, ArchivedLog)]
+        [graded] = [result for result in results if isinstance(result, GradedUpload)]
+        logs = [result for result in results if isinstance(result, ArchivedLog)]
         self._storage.save(graded, logs, self._limits.log_gradings, self._limits.log_room, owner)
         return GzippedGrading(graded.id, graded.content)
 

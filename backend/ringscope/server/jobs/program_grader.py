@@ -105,17 +105,17 @@ def grade_programs(
     except (GraderError, OSError) as error:
         if isinstance(error, OSError) and not is_of_the_machine(error):
             raise
-        why = getattr(error, "strerror", None) or str(error).replace(upload.folder, "the server")
-        raise conflict(f"nobody was graded: {why}", "not-computable") from None
+        reason = getattr(error, "strerror", None) or str(error).replace(upload.folder, "the server")
+        raise conflict(f"nobody was graded: {reason}", "not-computable") from None
 
 
 def _graded(
     context: TaskContext, upload: ProgramUpload, limits: ServerLimits
 ) -> Iterator[GradedSoFar | ArchivedLog | GradedUpload]:
     logs = Path(tempfile.mkdtemp())
-    found, options, choices = _read(upload, limits)
+    found_class, options, choices = _read(upload, limits)
     options = options._replace(logs=logs)
-    submissions = found.submissions
+    submissions = found_class.submissions
     # The parent folder is hidden too, because it contains the other uploads.
     secrets = Path(upload.folder).parent, *map(Path, upload.secrets)
     batch = Batch(submissions, options._replace(secrets=secrets), limits.program_cores)
@@ -123,11 +123,11 @@ def _graded(
         raise invalid("this server runs programs only under bubblewrap, which does not work here")
     yield GradedSoFar(0, len(submissions))
     grades = []
-    with closing(batch.grades()) as coming:
-        for grade in counting_logs(coming, submissions, options, upload.rules.logs):
+    with closing(batch.grades()) as pending:
+        for grade in counting_logs(pending, submissions, options, upload.rules.logs):
             grades.append(grade)
-            yield GradedSoFar(len({one.name for one in grades}), len(submissions))
-    book = GradeBook.of(grades, submissions, options).of_class(found, choices)
+            yield GradedSoFar(len({graded.name for graded in grades}), len(submissions))
+    book = GradeBook.of(grades, submissions, options).of_class(found_class, choices)
     archiver = UploadArchiver(upload.id, upload.created, limits, context.now)
     sheet = book.sheet if book.inventory else None
     yield from archiver.results([*_counted_runs(book, logs)], book, sheet)

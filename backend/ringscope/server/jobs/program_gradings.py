@@ -57,9 +57,9 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         self._prefix = f"ringscope-{hashlib.sha256(self._secrets[0].encode()).hexdigest()[:12]}-"
         # Remove temporary folders that were left behind when this server was killed.
         if limits.grades_programs:
-            for left in Path(tempfile.gettempdir()).glob(f"{self._prefix}*"):
-                if not left.is_symlink() and left.stat().st_uid == os.geteuid():
-                    remove(left)
+            for leftover in Path(tempfile.gettempdir()).glob(f"{self._prefix}*"):
+                if not leftover.is_symlink() and leftover.stat().st_uid == os.geteuid():
+                    remove(leftover)
 
     def start(
         self, files: Mapping[str, Sequence[UploadedFile]], rules: ProgramRules, owner: str
@@ -82,8 +82,8 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
             worker = self._workers.start("programs", for_guest=bool(owner))
             cleanup.callback(worker.close)
             saved = {
-                field: save_files(some, Path(tempfile.mkdtemp(dir=folder)))
-                for field, some in files.items()
+                field: save_files(uploads, Path(tempfile.mkdtemp(dir=folder)))
+                for field, uploads in files.items()
             }
             max_programs = limits.guest_programs if owner else limits.programs
             upload = ProgramUpload(
@@ -101,9 +101,9 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
 
         Raises `ProblemError` if the job is unknown or has not finished successfully.
         """
-        if found := self._find_in_memory(job):
-            reason = found.error or f"it has graded {found.done} of {found.total} programs"
-            raise conflict(f"grading {job} is {found.state}: {reason}", "not-done")
+        if grading := self._find_in_memory(job):
+            reason = grading.error or f"it has graded {grading.done} of {grading.total} programs"
+            raise conflict(f"grading {job} is {grading.state}: {reason}", "not-done")
         if stored := self._storage.book(job):
             return stored
         raise not_found(

@@ -39,9 +39,9 @@ def uploaded_tables(
     """
     paths = {}
     for field in "roster", "corrections":
-        if len(own := files.get(field, {})) > 1:
-            raise IntakeError(f"`{field}` must be one file, not {len(own)}")
-        for path in map(Path, own.values()):
+        if len(uploads := files.get(field, {})) > 1:
+            raise IntakeError(f"`{field}` must be one file, not {len(uploads)}")
+        for path in map(Path, uploads.values()):
             # Error messages show the file name, so it should be meaningful.
             paths[field] = path.rename(path.with_name(field))
     roster = read_roster(paths["roster"]) if "roster" in paths else None
@@ -106,7 +106,7 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
             sets=[*_list_final(grading, book)],
             remarks=book.remarks if book else [*sheet.inventory.remarks, *sheet.remarks],
             problems=sheet.problems + [line for table in exports for line in table.problems],
-            tables=["excel.csv", *(f"{one.form}.csv" for one in exports if not one.problem)],
+            tables=["excel.csv", *(f"{table.form}.csv" for table in exports if not table.problem)],
             exports=exports,
         )
     for shown in grading.sets:
@@ -118,16 +118,16 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
         if (group := shown.uncorrected) and group.page and group.page != shown.page:
             pages.setdefault(group.page, [replace(group, official=None, strict=None, error=_SPLIT)])
     stored = {
-        page: _compress(LogGrading(page, grading.created, own, grading.rules))
-        for page, own in pages.items()
+        page: _compress(LogGrading(page, grading.created, grades, grading.rules))
+        for page, grades in pages.items()
     }
     return GradedUpload(grading.id, _compress(grading), stored, _compress(book) if book else b"")
 
 
-def graded_set(one: LogSetGrade) -> GradedLogSet:
+def graded_set(grade: LogSetGrade) -> GradedLogSet:
     """Convert a grade from the API's type to the grader's type."""
-    details = one.missing, one.notes, one.error, one.maximum, one.verdict
-    return GradedLogSet(one.path, one.kind, one.official, one.strict, *details)
+    details = grade.missing, grade.notes, grade.error, grade.maximum, grade.verdict
+    return GradedLogSet(grade.path, grade.kind, grade.official, grade.strict, *details)
 
 
 def _list_uncorrected(grading: LogGrading) -> list[LogSetGrade]:

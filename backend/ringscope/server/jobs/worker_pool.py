@@ -84,18 +84,18 @@ class WorkerPool:
             self._workers = self._open()
             same_kind = [worker for worker in self._workers if worker.kind is kind]
             idle = [worker for worker in same_kind if not worker.users]
-            found = [worker for worker in same_kind if kind.caches and worker.topic == topic != ""]
+            chosen = [worker for worker in same_kind if kind.caches and worker.topic == topic != ""]
             busy = [worker for worker in same_kind if worker.users]
-            is_kept = bool(busy) and not for_guest and all(worker.of_guest for worker in busy)
-            if not found and (len(busy) < kind.max_processes or is_kept):
+            may_exceed = bool(busy) and not for_guest and all(worker.of_guest for worker in busy)
+            if not chosen and (len(busy) < kind.max_processes or may_exceed):
                 for worker in idle[: max(0, len(same_kind) + 1 - kind.max_processes)]:
                     worker.close()
-                found = [self._new_worker(kind, topic)]
-                found[0].of_guest = for_guest
-                self._workers += found
-            if found:
-                found[0].users += 1
-                return found[0]
+                chosen = [self._new_worker(kind, topic)]
+                chosen[0].of_guest = for_guest
+                self._workers += chosen
+            if chosen:
+                chosen[0].users += 1
+                return chosen[0]
             if self._runtime.now() >= deadline:
                 raise too_many(
                     f"{kind.busy_message.format(kind.max_processes)}, which is the most; wait"

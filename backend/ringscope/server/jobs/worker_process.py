@@ -182,11 +182,11 @@ def end_process(process: "subprocess.Popen[bytes]") -> str:
 
 def _end(process: "subprocess.Popen[bytes]", kind: TaskKind) -> str:
     """Kill a process if it is still running, and return a phrase that says how it ended."""
-    last_words = end_process(process)
+    last_error = end_process(process)
     code = process.returncode
     match limit_exceeded(code):
         case "time":
             return f"took more than {kind.seconds:g} seconds of processor time"
         case "memory":
             return f"took more than {kind.memory / 1e9:g} GB of memory"
-    return f"{ending_of(code)}: {last_words}" if code > 0 and last_words else ending_of(code)
+    return f"{ending_of(code)}: {last_error}" if code > 0 and last_error else ending_of(code)

@@ -102,10 +102,10 @@ class Broadcaster:
 
         Raises `ProblemError` if the run does not exist or cannot be computed.
         """
-        found = self._find(run)
-        frames = found.draw(whole=True)
+        viewable = self._find(run)
+        frames = viewable.draw(whole=True)
         # Each change is returned only once, so the existing viewers must get these changes too.
-        self._send(found, frames)
+        self._send(viewable, frames)
         viewers = self._viewers.setdefault(run, _Viewers())
         viewers.behind[client] = False
         viewers.forget_grade()
@@ -188,9 +188,9 @@ class Broadcaster:
         a `gone` event and are unsubscribed.
         """
         try:
-            found = self._find(run)
-            pause = self._draw(found)
-            self._send_grade(found)
+            viewable = self._find(run)
+            pause = self._draw(viewable)
+            self._send_grade(viewable)
             return pause
         except ProblemError as error:
             self.run_ended(run, error.problem)

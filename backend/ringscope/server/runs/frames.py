@@ -60,7 +60,9 @@ class FrameBuilder:
         self._last = current
         self._number += 1
         history = self._history_builder.changes()
-        return Frame(self._run, self._number, False, state, snapshot, history)
+        return Frame(
+            self._run, self._number, complete=False, state=state, snapshot=snapshot, history=history
+        )
 
     def full(self, state: RunState) -> Frame:
         """Return a frame with the complete state and history.
@@ -69,4 +71,7 @@ class FrameBuilder:
         it.
         """
         snapshot = self._cluster.snapshot()
-        return Frame(self._run, self._number, True, state, snapshot, self._history_builder.full())
+        history = self._history_builder.full()
+        return Frame(
+            self._run, self._number, complete=True, state=state, snapshot=snapshot, history=history
+        )

@@ -256,7 +256,7 @@ class RunManager:
         """Stop and delete a run. Its branches become branches of its parent."""
         self._stored(run)
         self._sessions.remove(run)
-        branches = [one.id for one in self._storage.runs() if one.parent == run]
+        branches = [other.id for other in self._storage.runs() if other.parent == run]
         self._storage.delete_run(run)
         self._restoring.pop(run, None)
         self._clients.pop(run, None)
@@ -366,11 +366,11 @@ class RunManager:
             if bool(run.owner) == bool(new.owner)
         }
         while len(clients) >= self._limits.stored_runs:
-            runs_of = Counter(clients.values())
+            run_counts = Counter(clients.values())
             idle = [run for run in clients if run != new.parent and self._sessions.is_idle(run)]
             if not idle:
                 return
-            oldest = max(idle, key=lambda run: runs_of[clients[run]])
+            oldest = max(idle, key=lambda run: run_counts[clients[run]])
             del clients[oldest]
             self.delete(oldest)
 

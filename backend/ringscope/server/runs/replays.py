@@ -106,11 +106,11 @@ class ReplayCache:
                 f"there is no replay {run[:64]!r}; newer gradings may have taken its place",
                 "unknown-run",
             )
-        found = self._recent.pop(run, None) or self._load(run)
-        self._recent[run] = found
+        replay = self._recent.pop(run, None) or self._load(run)
+        self._recent[run] = replay
         for old in list(self._recent)[: -self._limits.replays]:
             del self._recent[old]
-        return found
+        return replay
 
     def read_only_error(self, run: str) -> ProblemError:
         """Return the error for an attempt to change a replay.

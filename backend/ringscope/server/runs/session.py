@@ -374,7 +374,7 @@ class Session:
             self.ticks - self.tick,
             sys.maxsize if max_ticks is None else max_ticks,
         )
-        first = self.tick
+        start_tick = self.tick
         if ticks > 0:
             lines, self._pending_lines = self._pending_lines, []
             if self.large:
@@ -382,7 +382,7 @@ class Session:
                 # makes them schedule new actions after this batch.
                 self.tick += ticks
             try:
-                done = self._engine.run(
+                result = self._engine.run(
                     engine.advance(ticks, inf if self.large else SLICE_SECONDS, lines)
                 )
             except WorkerDiedError as error:
@@ -391,17 +391,17 @@ class Session:
             # The batch size stays 1 for a user's node. Its exception can end a batch early, and
             # then the ticks that were counted in advance would be wrong.
             if self.large and not self.inputs.scenario.code:
-                affordable = int(_TASK_SECONDS * ticks / max(done.seconds, 1e-6))
+                affordable = int(_TASK_SECONDS * ticks / max(result.seconds, 1e-6))
                 self._ticks_per_task = max(1, min(2 * self._ticks_per_task, affordable))
-            self._quiet_ticks = done.quiet_ticks
-            if done.error is not None:
-                self.tick = done.tick
-                self._break(done.error)
+            self._quiet_ticks = result.quiet_ticks
+            if result.error is not None:
+                self.tick = result.tick
+                self._break(result.error)
                 return None
             if not self.large:
-                self.tick, ticks = done.tick, done.tick - first
-            if done.node_failure and self.state == "running" and self.tick < self.ticks:
-                self.pause(done.node_failure)
+                self.tick, ticks = result.tick, result.tick - start_tick
+            if result.node_failure and self.state == "running" and self.tick < self.ticks:
+                self.pause(result.node_failure)
         if self.tick >= self.ticks:
             self._set_state("finished")
             return None

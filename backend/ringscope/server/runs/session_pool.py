@@ -62,7 +62,9 @@ class SessionPool:
         """Add a session. If there are too many, unload the least recently used idle sessions."""
         self._sessions[session.id] = session
         idle = [
-            one for one in self._sessions.values() if one is not session and self.is_idle(one.id)
+            other
+            for other in self._sessions.values()
+            if other is not session and self.is_idle(other.id)
         ]
         for old in idle[: max(0, len(self._sessions) - self._limits.live)]:
             self._unload(old)
@@ -108,14 +110,14 @@ class SessionPool:
         If the limit is reached, an unwatched run is paused. Raises `ProblemError` if every
         advancing run has viewers or is in the middle of a step.
         """
-        advancing = [one for one in self._sessions.values() if one.advancing]
+        advancing = [other for other in self._sessions.values() if other.advancing]
         if (
             session in advancing
             or session.state != "paused"
             or len(advancing) < self._limits.running
         ):
             return
-        unneeded = next((one for one in advancing if not self._is_needed(one)), None)
+        unneeded = next((other for other in advancing if not self._is_needed(other)), None)
         if unneeded is None:
             raise too_many(
                 f"{len(advancing)} runs advance already, which is the most, and all have viewers; "
@@ -148,5 +150,5 @@ class SessionPool:
                 "of them, or delete it",
                 "busy",
             )
-        for old in sorted(unneeded, key=lambda one: one.advancing)[: max(0, excess)]:
+        for old in sorted(unneeded, key=lambda other: other.advancing)[: max(0, excess)]:
             self._unload(old)

@@ -74,8 +74,8 @@ def hashes_at(context: TaskContext, inputs: RunInputs, ticks: Sequence[int]) -> 
     """For each number in `ticks`, yield a hash of the run's state after that many ticks."""
     for tick in ticks:
         with _rerun(inputs, tick, context).cluster_at(tick) as cluster:
-            found = state_hash(cluster)
-        yield found
+            digest = state_hash(cluster)
+        yield digest
 
 
 @task("inquiries")
@@ -85,7 +85,7 @@ def measure(
     """Run the first `until` ticks, and yield the measures used to compare runs, by name."""
     measures = [kind(inputs.scenario) for kind in COMPARED]
     inputs.play(measures, until, yield_now=context.yield_now)
-    yield {name: value for one in measures for name, value in one.result().items()}
+    yield {name: value for meter in measures for name, value in meter.result().items()}
 
 
 @task("inquiries")
@@ -243,23 +243,27 @@ def list_events(
     The page ends early, at the end of a tick, if it would exceed `limits`. If `trace` is true, the
     events about individual messages are included.
     """
-    found: list[AnyEvent] = []
+    collected: list[AnyEvent] = []
     changes = 0  # Changes of member lists. A single event can contain many.
     page = None
     rerun = inputs.rerun(until, context.yield_now, checkpoints=False)
     for _, tick, events in rerun.ticks(
         traced=range(until if trace else 0), since=min(first, until)
     ):
-        more = sum(len(event.members) for event in events if isinstance(event, _MEMBERSHIP_EVENTS))
-        if found and (len(found) + len(events) > limits.events or changes + more > limits.facts):
-            page = EventsPage(first, tick, tick, found)
+        added = sum(len(event.members) for event in events if isinstance(event, _MEMBERSHIP_EVENTS))
+        if collected and (
+            len(collected) + len(events) > limits.events or changes + added > limits.facts
+        ):
+            page = EventsPage(first, tick, tick, collected)
             break
-        if more > limits.facts:
+        if added > limits.facts:
             raise invalid(
-                f"in tick {tick} alone {more} things happened to member lists, and one answer "
+                f"in tick {tick} alone {added} things happened to member lists, and one answer "
                 f"takes at most {limits.facts}; events.jsonl has them all",
                 "too-large",
             )
-        found += (one for one in events if not isinstance(one, FOR_OBSERVERS))
-        changes += more
-    yield msgspec.json.encode(page or EventsPage(first, until, None, found), enc_hook=to_json_value)
+        collected += (event for event in events if not isinstance(event, FOR_OBSERVERS))
+        changes += added
+    yield msgspec.json.encode(
+        page or EventsPage(first, until, None, collected), enc_hook=to_json_value
+    )

@@ -74,9 +74,9 @@ class ScenarioLibrary:
         uploaded = self._storage.scenarios()
         shipped = {name: text for name, text in self._shipped.items() if name not in uploaded}
         return [
-            *(self._info(name, text, True) for name, text in shipped.items()),
-            *(one for one in self._of_files() if one.name not in uploaded),
-            *(self._info(name, text, False) for name, text in uploaded.items()),
+            *(self._info(name, text, shipped=True) for name, text in shipped.items()),
+            *(info for info in self._of_files() if info.name not in uploaded),
+            *(self._info(name, text, shipped=False) for name, text in uploaded.items()),
         ]
 
     def _of_files(self) -> Iterator[ScenarioInfo]:
@@ -100,8 +100,8 @@ class ScenarioLibrary:
         if found := self.find_exactly(name):
             return found
         uploads = self._storage.scenarios()
-        if len(meant := [kept for kept in uploads if _name_in_0_11(kept) == name]) == 1:
-            return self._info(meant[0], uploads[meant[0]], False)
+        if len(matches := [upload for upload in uploads if _name_in_0_11(upload) == name]) == 1:
+            return self._info(matches[0], uploads[matches[0]], shipped=False)
         raise not_found(
             f"there is no scenario called {name[:64]!r}; GET /api/scenarios lists them",
             "unknown-scenario",
@@ -112,9 +112,9 @@ class ScenarioLibrary:
         name = normalize("NFC", name)
         uploaded = self._storage.scenario(name)
         if uploaded is not None:
-            return self._info(name, uploaded, False)
+            return self._info(name, uploaded, shipped=False)
         if name in self._shipped:
-            return self._info(name, self._shipped[name], True)
+            return self._info(name, self._shipped[name], shipped=True)
         return next(
             (file for file in self._of_files() if normalize("NFC", file.name) == name), None
         )
@@ -133,7 +133,7 @@ class ScenarioLibrary:
         stored = self._storage.scenarios()
         if text == self._shipped.get(name):
             self._storage.delete_scenario(name)
-            return self._info(name, text, True)
+            return self._info(name, text, shipped=True)
         notes = self.check(text, name).notes
         if name not in stored and len(stored) >= self._limits.stored_scenarios:
             raise too_many(
@@ -142,7 +142,7 @@ class ScenarioLibrary:
         if (former := _name_in_0_11(name)) != name and former in stored:
             notes = (f"does not replace the scenario {former!r}, which has another name", *notes)
         self._storage.save_scenario(name, text)
-        return replace(self._info(name, text, False), notes=notes)
+        return replace(self._info(name, text, shipped=False), notes=notes)
 
     def delete(self, name: str) -> None:
         """Delete an uploaded scenario. Raises `ProblemError` if `name` is not an upload."""
@@ -202,8 +202,8 @@ class ScenarioLibrary:
             with suppress(ProblemError):
                 readings.append(self._inputs(text, name, seed))
         # `RULES` is sorted oldest first, so the fallback below uses the oldest rules.
-        played = [replace(one, rules=rules) for one in readings for rules in RULES]
-        return next((one for one in played if one.run_id == shared_id), played[0])
+        candidates = [replace(reading, rules=rules) for reading in readings for rules in RULES]
+        return next((inputs for inputs in candidates if inputs.run_id == shared_id), candidates[0])
 
     def _inputs(self, text: str, name: str, seed: int | None) -> RunInputs:
         scenario = self.check(text, name)
@@ -223,7 +223,9 @@ class ScenarioLibrary:
                 return CheckedConf([ConfProblem(None, no_code().problem.detail)])
             with self._yielding():
                 errors = find_errors(text, name)
-            return CheckedConf([ConfProblem(one.line, sentence(one.reason)) for one in errors])
+            return CheckedConf(
+                [ConfProblem(mistake.line, sentence(mistake.reason)) for mistake in errors]
+            )
         try:
             self._limits.check(scenario)
         except ProblemError as error:
@@ -263,7 +265,7 @@ def _file_info(scenario: Scenario, is_node: bool, group: ScenarioGroup) -> Scena
 
 @lru_cache
 def _example_info(path: Path) -> ScenarioInfo:
-    return _file_info(scenario_of(load_node(path)), True, "node")
+    return _file_info(scenario_of(load_node(path)), is_node=True, group="node")
 
 
 def _group(name: str, path: Path) -> ScenarioGroup:

@@ -135,13 +135,15 @@ class LogStorage:
                 write("INSERT INTO student_pages VALUES (?, ?, ?)", page, grading.id, content)
 
     def _make_room(self, max_gradings: int, room: int, of_guests: bool) -> None:
-        alike = "FROM log_gradings WHERE (owner != '') = ?"
-        sizes = self._database.rows(f"SELECT number, size {alike} ORDER BY number DESC", of_guests)
+        same_group = "FROM log_gradings WHERE (owner != '') = ?"
+        sizes = self._database.rows(
+            f"SELECT number, size {same_group} ORDER BY number DESC", of_guests
+        )
         left = room
         for position, (number, size) in enumerate(sizes):
             left -= size
             if position >= max_gradings or (left < 0 and position > 0):
-                self._database.write(f"DELETE {alike} AND number <= ?", of_guests, number)
+                self._database.write(f"DELETE {same_group} AND number <= ?", of_guests, number)
                 return
 
     def delete(self, grading: str) -> bool:

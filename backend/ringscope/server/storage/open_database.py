@@ -77,9 +77,9 @@ def _damaged() -> sqlite3.DatabaseError:
 def _set_aside(file: Path) -> None:
     """Rename a damaged database file and its journal files, so that a new one can be created."""
     name = f"{file.name}.damaged-{datetime.now():%Y%m%d-%H%M%S}"
-    for end in ("", "-wal", "-shm"):
+    for suffix in ("", "-wal", "-shm"):
         with suppress(FileNotFoundError):
-            move_over(file.with_name(file.name + end), file.with_name(name + end))
+            move_over(file.with_name(file.name + suffix), file.with_name(name + suffix))
     _log.warning("%s is damaged; it is now called %s, and a new one begins", file, name)
 
 

@@ -105,9 +105,9 @@ def _keep_readings(database: Database) -> None:
     ):
         for (text,) in database.rows(f"SELECT DISTINCT {column} FROM {table}"):
             with suppress(ScenarioError):
-                if isinstance(text, str) and (kept := rewrite(text)) != text:
+                if isinstance(text, str) and (rewritten := rewrite(text)) != text:
                     database.write(
-                        f"UPDATE {table} SET {column} = ? WHERE {column} = ?", kept, text
+                        f"UPDATE {table} SET {column} = ? WHERE {column} = ?", rewritten, text
                     )
 
 

@@ -123,7 +123,7 @@ class ServedFiles:
 
     def find_code(self, name: str) -> NodeCode | None:
         """Return the last loaded version of the served node `name`, or None if there is none."""
-        codes = (one.code for path, one in self.scenarios.items() if is_node_file(path))
+        codes = (scenario.code for path, scenario in self.scenarios.items() if is_node_file(path))
         return next((code for code in filter(None, codes) if code.name == name), None)
 
     def find_folder(self, code: NodeCode) -> SavedFolder | None:
@@ -214,7 +214,7 @@ class ServedFiles:
 
     def _stamp(self, path: Path) -> dict[Path, object]:
         """Return the stamps of a file and of all files that it depends on, by path."""
-        return {one: _stamp(one) for one in (path, *self._needed.get(path, ()))}
+        return {file: _stamp(file) for file in (path, *self._needed.get(path, ()))}
 
     def _paths(self) -> Iterator[Path]:
         yield from self._offer.files
@@ -256,10 +256,10 @@ class ServedFiles:
         last = self.scenarios.get(path)
         node = last.node if last and is_node_file(path) else None
         version = reference_of(name, last.text) if last else ""
-        own = last if node and path in self._offer.files else None
-        source = own.capabilities.words.source if own else ""
+        named = last if node and path in self._offer.files else None
+        source = named.capabilities.words.source if named else ""
         self._files[path] = ServedFile(
-            path.name, name, node, version, error, source, _tests(own), line
+            path.name, name, node, version, error, source, _tests(named), line
         )
 
     def _load_node(self, path: Path) -> Scenario:
@@ -270,7 +270,7 @@ class ServedFiles:
         finally:
             before = self._stamps[path]
             self._stamps[path] = {
-                one: before.get(one, now) for one, now in self._stamp(path).items()
+                file: before.get(file, current) for file, current in self._stamp(path).items()
             }
         self._is_building = True
         try:
@@ -298,7 +298,7 @@ class ServedFiles:
 
     def _free_name(self, path: Path) -> str:
         """Return a library name for the file that no shipped scenario or other file has."""
-        taken = {*shipped(), *(one.name for other, one in self._files.items() if other != path)}
+        taken = {*shipped(), *(file.name for other, file in self._files.items() if other != path)}
         name = _name(path).lstrip("_-") or "node"
         while name in taken:
             name += "-py" if is_node_file(path) else "-conf"
@@ -313,7 +313,7 @@ def _tests(of_node: Scenario | None) -> list[str]:
     """Return the names of the course's scenarios that grade the node of a scenario."""
     with suppress(ScenarioError):
         if of_node and of_node.code:
-            return [one.name for one in course_scenarios(of_node.code)]
+            return [test.name for test in course_scenarios(of_node.code)]
     return []
 
 
@@ -354,7 +354,7 @@ def _check_names(files: Sequence[Path]) -> None:
 def _stamp(path: Path) -> object:
     """Return a value that changes when the file is saved."""
     try:
-        found = path.stat()
+        status = path.stat()
     except OSError as error:
         return error.errno
-    return found.st_mtime_ns, found.st_ctime_ns, found.st_size, found.st_ino
+    return status.st_mtime_ns, status.st_ctime_ns, status.st_size, status.st_ino

@@ -185,8 +185,14 @@ class Storage:
         lines = tuple(line for (line,) in self._database.rows(actions, run))
         inputs = _run_inputs(name, scenario, int(seed), lines, rules)
         stored = replace(StoredRun(run, inputs, *others), of_lesson=bool(of_lesson))
-        if now := self._progress.get(run):
-            return replace(stored, tick=now.tick, state=now.state, speed=now.speed, error=now.error)
+        if unsaved := self._progress.get(run):
+            return replace(
+                stored,
+                tick=unsaved.tick,
+                state=unsaved.state,
+                speed=unsaved.speed,
+                error=unsaved.error,
+            )
         return stored
 
     # --- grades ----------------------------------------------------------------------------------

@@ -80,7 +80,7 @@ def family(run: str, runs: Iterable[StoredRun], guest: str = "") -> list[StoredR
     `runs` must be sorted oldest first. `guest` is the caller's guest key. Branches of other guests
     are left out, unless `run` is or descends from one of their runs.
     """
-    by_id = {one.id: one for one in runs}
+    by_id = {stored.id: stored for stored in runs}
     root = by_id[run]
     owners = {"", guest, root.owner}
     while root.parent in by_id:
@@ -88,9 +88,9 @@ def family(run: str, runs: Iterable[StoredRun], guest: str = "") -> list[StoredR
         owners.add(root.owner)
     members = {root.id: root}
     # One pass is enough, because a branch is younger than its parent.
-    for one in by_id.values():
-        if one.parent in members and one.owner in owners:
-            members[one.id] = one
+    for stored in by_id.values():
+        if stored.parent in members and stored.owner in owners:
+            members[stored.id] = stored
     return list(members.values())
 
 
