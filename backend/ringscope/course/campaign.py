@@ -1,4 +1,4 @@
-"""Grades several scenarios that run with the same seed."""
+"""Run and grade several scenarios with the same seed, and combine the results in one report."""
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
@@ -29,9 +29,12 @@ def grade_seed(
     each: Callable[..., Iterable[Report]] = map,
     yield_now: Callable[[], object] = lambda: None,
 ) -> Report:
-    """Run all scenarios with `seed`; return the checks of all, see `run_report`, as one report.
+    """Run all `scenarios` with `seed`, and return one report with all their checks.
 
-    each: maps the runs of the course's tests; yield_now: is called between their ticks.
+    Args:
+        each: A `map` function for the scenarios that have a course test. Pass a parallel one to run
+            them at the same time.
+        yield_now: Called between the ticks of runs that are graded only by a course test.
     """
     tested = [scenario for scenario in scenarios if has_test(scenario)]
     play = partial(_play_and_report, seed=seed, yield_now=yield_now)
@@ -45,7 +48,7 @@ def grade_seed(
             for (mp1, mp2), one in pairs
         ]
     reports += (play(scenario) for scenario in scenarios if not has_test(scenario))
-    # Each run of a solution that `make` cannot build has that same check.
+    # If `make` cannot build a solution, every run has the same failed check. We keep only one.
     checks = [*dict.fromkeys(check for one in reports for check in one.properties)]
     unchecked = [name for one in reports for name in one.unchecked]
     report = combine(seed, grades)
@@ -55,9 +58,9 @@ def grade_seed(
 
 
 def sections_by_scenario(scenarios: Sequence[Scenario], report: Report) -> list[Section]:
-    """Split the checks with points in a report of `grade_seed` into one section per scenario.
+    """Split the MP1 and MP2 checks of a report from `grade_seed` into one section per scenario.
 
-    A scenario without a test of the course gets an empty section.
+    A scenario that has no course test gets an empty section.
     """
     tests = (course_test(scenario) or "" for scenario in scenarios)
     prefixes = [MEMBERSHIP_TESTS.get(test, test) for test in tests]
@@ -75,7 +78,10 @@ def sections_by_scenario(scenarios: Sequence[Scenario], report: Report) -> list[
 def with_sections(
     scenarios: Sequence[Scenario], report: Report, sections: Sequence[Section]
 ) -> Report:
-    """Return `report` with other checks; this is the inverse of `sections_by_scenario`."""
+    """Return `report` with its MP1 and MP2 checks replaced by `sections`, one per scenario.
+
+    This is the inverse of `sections_by_scenario`.
+    """
     pairs = (
         (EMPTY, section) if scenario.single_failure is None else (section, EMPTY)
         for scenario, section in zip(scenarios, sections, strict=True)
@@ -85,15 +91,20 @@ def with_sections(
 
 
 def runs_to_grade(name: RunName) -> list[RunName]:
-    """Return the course's tests for code that is named in place of a scenario, else the run."""
+    """Return the runs that must be graded for `name`.
+
+    If `name` refers to a user's code instead of a scenario, and that code implements an assignment,
+    these are the course's tests for the code. Otherwise the result is just `name`.
+    """
     is_replaced = name.is_node and _in_place_of(name.scenario) != [name.scenario]
     return name.course_tests() if is_replaced else [name]
 
 
 def scenarios_to_grade(given: Sequence[Scenario]) -> list[Scenario]:
-    """Return `given`, with the course's scenarios in place of a node's own one, if any fit it.
+    """Return `given`, with each node's default scenario replaced by the course's test scenarios.
 
-    They get each setting in which that was varied.
+    A scenario is replaced only if its node implements an assignment. Settings that the user changed
+    in the default scenario are carried over to the test scenarios.
     """
     return [one for scenario in given for one in _in_place_of(scenario)]
 
@@ -103,7 +114,8 @@ def _in_place_of(scenario: Scenario) -> list[Scenario]:
     if code and not has_test(scenario) and scenario.name == code.name:
         from ringscope.scenario.with_node import course_scenarios, scenario_of
 
-        with suppress(ScenarioError):  # it implements no assignment, so its properties are judged
+        # If the code implements no assignment, we keep the scenario and check its properties.
+        with suppress(ScenarioError):
             own = scenario_of(code)
             if scenario.timeline == own.timeline:
                 return [one.with_(**_varied(scenario, own)) for one in course_scenarios(code)]
@@ -118,12 +130,16 @@ def _varied(scenario: Scenario, own: Scenario) -> dict[str, Any]:
 
 
 def needs_confirmation(scenario: Scenario) -> bool:
-    """Return whether the course would grade a scenario with another driver than Ringscope's."""
+    """Return whether the points for `scenario` are provisional until an official run confirms them.
+
+    This applies to peers in another process, such as a student's C++, which the course would run
+    with its own driver instead of Ringscope's.
+    """
     return scenario.capabilities.is_remote and has_test(scenario)
 
 
 def has_test(scenario: Scenario) -> bool:
-    """Return whether the course's rules can grade a scenario."""
+    """Return whether one of the course's tests applies to `scenario`."""
     return course_test(scenario) is not None
 
 
@@ -145,7 +161,7 @@ def _play_and_report(scenario: Scenario, seed: int, yield_now: Callable[[], obje
 
 
 def _with_scenario_name(section: Section, scenario: Scenario) -> Section:
-    """Return `section` with titles that tell its checks from the same ones of other scenarios."""
+    """Return `section` with the scenario's name appended to the title of each check."""
     return Section.of(
         [replace(check, title=f"{check.title} in {scenario.name}") for check in section.checks]
     )

@@ -1,7 +1,7 @@
-"""MP1's rules for a group whose log would not fit in memory: its lines are counted, not written.
+"""Grade the membership assignment (MP1) for groups whose log would not fit in memory.
 
-The points are those of `official_mp1` for any number of peers but ten, by the newest edition. The
-checks have no lines of the log as evidence.
+The log lines are counted instead of written. The points equal those of `official_mp1` with the
+newest edition, for any number of peers except ten. The checks have no log lines as evidence.
 """
 
 from collections.abc import Callable, Sequence
@@ -18,12 +18,13 @@ from ringscope.phrasing import pluralize
 
 
 class CountedLog:
-    """Observes a run of `peers` peers, and counts the lines that MP1's rules would read."""
+    """An event observer that counts the log lines that the MP1 rules need, without storing them."""
 
     def __init__(self, peers: int) -> None:
         self._peers = peers
-        self._joined = np.zeros((peers + 1, peers + 1), np.bool_)  # by logger and member
-        self._named = np.zeros(peers + 1, np.int64)  # by peer, the removals that name it
+        self._joined = np.zeros((peers + 1, peers + 1), np.bool_)  # [logging peer, member]
+        # For each peer, the number of removal lines that name it, as the logger or as the member.
+        self._named = np.zeros(peers + 1, np.int64)
         self._removals = 0
         self._failed: list[int] = []
         self.handlers: dict[type, Callable[..., None]] = {
@@ -34,7 +35,7 @@ class CountedLog:
         }
 
     def on_event(self, event: AnyEvent) -> None:
-        """Count the lines of `event`, if it has any."""
+        """Count the log lines that `event` would produce."""
         if handler := self.handlers.get(type(event)):
             handler(event)
 
@@ -54,7 +55,7 @@ class CountedLog:
         np.add.at(self._named, members, 1)
 
     def results(self, test: MembershipTest) -> list[OfficialResult]:
-        """Return the results of the rules for the run so far."""
+        """Return the results of the checks of `test`, based on the events so far."""
         join = self._join(test)
         if test == "multi":
             return [join, *self._of_half()]
@@ -71,7 +72,7 @@ class CountedLog:
         return official_result(f"{test}.join", passed, reason, decided=None)
 
     def _of_one(self, test: MembershipTest) -> tuple[OfficialResult, OfficialResult]:
-        """Return completeness and accuracy in a test in which one peer fails."""
+        """Return (completeness, accuracy) for a test in which one peer fails."""
         is_one = len(self._failed) == 1
         seen = int(self._named[self._failed[0]]) if is_one else 0
         noticed = f"at least {self._peers - 1} lines that remove the failed peer", str(seen)
@@ -84,7 +85,7 @@ class CountedLog:
         )
 
     def _of_half(self) -> tuple[OfficialResult, OfficialResult]:
-        """Return completeness and accuracy in the test in which half of the peers fail."""
+        """Return (completeness, accuracy) for the test in which half of the peers fail."""
         expected, survivors = self._peers // 2, self._peers - self._peers // 2
         named = self._named[sorted(self._failed, key=address)]
         wanted = survivors * (expected - 1)
@@ -104,7 +105,7 @@ class CountedLog:
 def _pairs(
     observers: Sequence[int], members: Sequence[int]
 ) -> tuple[NDArray[np.int64], NDArray[np.int64]]:
-    """Return both columns without what a peer notes about itself, which the log leaves out."""
+    """Return both columns as arrays, without pairs of a peer and itself, which the log omits."""
     first, second = np.asarray(observers, np.int64), np.asarray(members, np.int64)
     others = first != second
     return first[others], second[others]

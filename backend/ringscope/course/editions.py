@@ -5,20 +5,25 @@ from typing import Literal, NamedTuple
 
 EditionName = Literal["2023", "2015", "2015-accuracy", "2014", "2014-first"]
 NEWEST_EDITION: EditionName = "2023"
-#: The default for logs, which do not show how their program ended.
+#: The default edition for grading log files, because a log does not show whether its program
+#: crashed.
 EDITION_OF_LOGS: EditionName = "2015"
 
 
 class Edition(NamedTuple):
-    """The rules in which the scripts differ; all but the first are those of MP1.
+    """The rules that differ between editions of the course's grading scripts.
 
-    punishes_crash: in MP2, a run that crashes or leaves no log has no points.
-    failure: the words by which the line of a failed peer is found.
-    drop_points: for joins and for completeness under message loss.
-    drop_accuracy: accuracy is checked under message loss, too.
-    is_capped: when half of the peers fail, the script stops counting failed ones.
-    sorts: equal lines count once wherever they are, and not only one after the other.
-    needs_own_join: each peer must log its own join.
+    `punishes_crash` applies to the store assignment (MP2), and all other fields to membership
+    (MP1).
+
+    Attributes:
+        punishes_crash: Whether a run that crashes or leaves no log gets no points.
+        failure: The text that identifies the log line of a failed peer.
+        drop_points: The points for the join check, and for completeness, under message loss.
+        drop_accuracy: Whether accuracy is also checked under message loss.
+        is_capped: Whether the script limits how many failed peers it counts when half of them fail.
+        sorts: Whether all equal lines count once (`sort -u`), or only adjacent ones (`uniq`).
+        needs_own_join: Whether each peer must log its own join.
     """
 
     punishes_crash: bool = False

@@ -1,4 +1,4 @@
-"""Finds the operations that the course's tests want to fail, so that nobody takes them for bugs."""
+"""Find the operations that the course's tests expect to fail, so they are not mistaken for bugs."""
 
 from collections.abc import Sequence
 
@@ -8,19 +8,24 @@ from ringscope.course.official_mp2 import INVALID_KEY
 from ringscope.course.report import Check, Section
 from ringscope.events import OperationStarted
 
-#: The checks of an operation on the key that does not exist, with the kind of that operation.
+#: The checks that use a nonexistent key. Maps each check id to the kind of operation.
 _OF_INVALID_KEY = {"delete.2": "delete", "read.5": "read", "update.5": "update"}
-#: The checks of the third operation, which is sent just after two replicas have crashed.
+#: The checks of the third operation, which is sent just after two replicas have crashed. Maps each
+#: check id to the kind of operation.
 _WITHOUT_QUORUM = {"read.3.1": "read", "update.3.1": "update"}
 
 
 def with_expected_failures(
     section: Section, operations: Sequence[OperationStarted], crash_tick: int | None = None
 ) -> Section:
-    """Return `section` with the transactions that each check expects to fail; a lost one has none.
+    """Return `section` with each check's `expected_failures` filled in from `operations`.
 
-    crash_tick: when the schedule crashes two replicas; None for a log, whose checks are decided.
-    An operation that a person injects earlier may be the third one, but has no reason to fail.
+    A check that has failed gets none.
+
+    Args:
+        crash_tick: The tick at which the test crashes two replicas. The third operation is expected
+            to fail only if it starts then, because a user may have injected an earlier one. Pass
+            None for a log file, whose checks are already decided.
     """
 
     def expected(check: Check) -> Sequence[OperationStarted]:

@@ -14,7 +14,10 @@ from ringscope.phrasing import escape_unprintable
 
 
 class Suite(NamedTuple):
-    """One grade.  `error`: why there is none, else None."""
+    """The data for one JUnit test suite, which represents one grade.
+
+    `error` is the reason why the grade could not be computed, or None if it was computed.
+    """
 
     name: str
     checks: Sequence[Check]
@@ -23,16 +26,19 @@ class Suite(NamedTuple):
 
 
 def grading_as_junit(reports: Sequence[Report]) -> str:
-    """Return a suite for each seed. Only a grading that has passed is without failures."""
+    """Return a JUnit XML document with one test suite per report, named after its seed.
+
+    If the verdict is undecided, a failing test case is added, so that CI does not show a success.
+    """
     verdict = verdict_of(reports)
     suites = [Suite(f"seed {report.seed}", all_checks(report)) for report in reports]
-    if verdict == "undecided":  # CI takes skipped cases for a success
+    if verdict == "undecided":  # CI systems treat skipped cases as a success.
         suites.append(Suite("verdict", [Check("verdict", "", 0, 0, False, summary_of(reports))]))
     return junit("ringscope", suites, verdict)
 
 
 def junit(name: str, suites: Iterable[Suite], verdict: str = "") -> str:
-    """Return the XML document with all `suites`; `name` and `verdict` are those of its root."""
+    """Return a JUnit XML document for `suites`, with `name` and `verdict` on its root element."""
     root = ElementTree.Element("testsuites", name=name)
     root.extend(map(_element, suites))
     for count in ("tests", "failures", "errors"):
@@ -74,7 +80,7 @@ def _element(suite: Suite) -> ElementTree.Element:
 
 
 def _case_names(checks: Sequence[Check]) -> Iterator[str]:
-    """Yield a different name for each check: GitLab ignores a case whose name it has seen."""
+    """Yield a unique name for each check, because GitLab ignores test cases with repeated names."""
     counts, seen = Counter(check.id for check in checks), Counter[str]()
     for check in checks:
         seen[check.id] += 1

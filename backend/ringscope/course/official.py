@@ -1,4 +1,4 @@
-"""The official grade: selects the course's rules for a run, and combines the grades of runs."""
+"""Compute the official grade: apply the course's rules to a run's log, and combine the grades."""
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
@@ -18,20 +18,21 @@ from ringscope.simulation.determinism import complaint_after
 
 Assignment = Literal["mp1", "mp2"]
 
-#: The course's scenarios by assignment, in the order of its graders.
+#: The names of the course's tests for each assignment, in the order of its grading scripts.
 TESTS: Mapping[Assignment, tuple[str, ...]] = {"mp1": tuple(MEMBERSHIP_TESTS), "mp2": STORE_TESTS}
 #: The section of an assignment that does not apply.
 EMPTY = Section.of(())
-#: The log of a live run grows with the square of its peers. With more than these, it is kept
-#: without joins and removals, and MP1's tests, which read just those, are graded only at the end.
+#: The most peers for which a live run keeps its whole log, which grows with the square of the
+#: peers. Above this, joins and removals are left out, and the MP1 tests, which need them, are
+#: graded only at the end.
 GRADED_PEERS = 64
-#: With more peers than these, the log that MP1's tests read takes more than half a gigabyte, so
-#: a live run only counts its lines.
+#: Above this number of peers, the log for the MP1 tests would take more than half a gigabyte, so a
+#: live run only counts its lines.
 MAX_MEMBERSHIP_PEERS = 1000
 
 
 def course_test(scenario: Scenario) -> str | None:
-    """Return the one of the course's seven tests that grades a scenario, None if none does."""
+    """Return the name of the course test that grades `scenario`, or None if no test applies."""
     if scenario.single_failure is None:
         return None if scenario.crud_test is None else scenario.crud_test.lower()
     if scenario.drop_messages:
@@ -40,7 +41,7 @@ def course_test(scenario: Scenario) -> str | None:
 
 
 def grading_note(scenario: Scenario) -> str:
-    """Return a sentence on how the course's rules apply to a scenario, "" if they simply do."""
+    """Return a note for the user if the course's rules do not fit `scenario` exactly, else ""."""
     if course_test(scenario) is None:
         return (
             "The course's rules do not cover this scenario: it has neither SINGLE_FAILURE nor "
@@ -61,11 +62,13 @@ def grading_note(scenario: Scenario) -> str:
 def grade_run(
     scenario: Scenario, lines: Sequence[LogLine], tick: int | None = None
 ) -> tuple[Section, Section]:
-    """Grade the dbg.log of a run of `scenario` by the course's rules; return (MP1, MP2).
+    """Grade a run's dbg.log by the course's rules, and return the sections (MP1, MP2).
 
-    The section that does not apply has no checks.
-    tick: number of ticks computed so far; None: the run has ended.  Checks that depend on later
-    ticks are pending: `passed` is None, and they have no points.
+    A section that does not apply to `scenario` has no checks.
+
+    Args:
+        tick: The number of ticks computed so far, or None if the run has ended. Checks that depend
+            on later ticks are pending: their `passed` is None, and they have no points.
     """
     return sections_after(scenario, evaluate_rules(scenario, lines), tick)
 
@@ -73,7 +76,10 @@ def grade_run(
 def sections_after(
     scenario: Scenario, results: Sequence[OfficialResult], tick: int | None
 ) -> tuple[Section, Section]:
-    """Return what `grade_run` does, from the results of `evaluate_rules`."""
+    """Turn the results of `evaluate_rules` into the sections (MP1, MP2) as of `tick`.
+
+    Checks that are decided later are marked as pending. If `tick` is None, the run has ended.
+    """
     section = Section.of([_check_after(tick, result, scenario) for result in results])
     return (EMPTY, section) if scenario.single_failure is None else (section, EMPTY)
 
@@ -96,7 +102,10 @@ def evaluate_rules(
 
 
 def if_repeatable(scenario: Scenario, results: list[OfficialResult]) -> list[OfficialResult]:
-    """Return `results`, but without points if a user's peers are not separate and repeatable."""
+    """Return `results`, or zero points for each if the user's node breaks the simulation's rules.
+
+    The node breaks them if, for example, its peers share state or behave nondeterministically.
+    """
     if complaint := complaint_after(scenario):
         return [_without_points(one.check, complaint) for one in results]
     return results
@@ -108,7 +117,7 @@ def _without_points(check: Check, complaint: str) -> OfficialResult:
 
 
 def combine(seed: int, sections: Iterable[tuple[Section, Section]]) -> Report:
-    """Return one report of the sections of several runs with the same seed, in official order."""
+    """Merge the (MP1, MP2) sections of several runs into one report, in the official order."""
     pairs = list(sections)
     return Report(seed, _merge(mp1 for mp1, _ in pairs), _merge(mp2 for _, mp2 in pairs))
 
@@ -120,7 +129,7 @@ def _merge(sections: Iterable[Section]) -> Section:
 
 
 def _check_after(tick: int | None, result: OfficialResult, scenario: Scenario) -> Check:
-    """Return the check after `tick` ticks: pending until the tick that decides it."""
+    """Return the result's check, or a pending version if it is not decided after `tick` ticks."""
     check = result.check
     last_tick = scenario.ticks - 1
     due = last_tick if result.decided_at is None else min(result.decided_at, last_tick)
@@ -134,9 +143,10 @@ def _check_after(tick: int | None, result: OfficialResult, scenario: Scenario) -
 
 
 def _scheduled_tick(check_id: str, scenario: Scenario) -> int | None:
-    """Return the tick by which the course's schedule decides a check; None: at the end of the run.
+    """Return the tick by which the course's schedule decides a check, or None for the run's end.
 
-    The rules compute it from the operations in the log, so not before these are there.
+    The rules derive this tick from the operations in the log. This function is for the time before
+    those operations have been logged.
     """
     test, _, step = check_id.partition(".")
     delay = scenario.schedule_delay
@@ -152,12 +162,12 @@ _TICK = re.compile(r"\[(\d{1,9})\]")
 
 
 def read_log(text: str) -> list[LogLine]:
-    """Return the lines of any program's log, each with its number (from 1) and bracketed tick.
+    """Split the text of a dbg.log into lines, each with its number (from 1) and its tick.
 
-    A line without a bracketed tick has that of the line before: it continues that record.
+    The tick is the number in brackets. A line without one continues the previous record and gets
+    its tick. As in grep, only a newline character ends a line.
 
     Decode files with `data.decode(errors="surrogateescape")`, which keeps bytes that are not UTF-8.
-    Only a newline ends a line, as for grep.
     """
     lines: list[LogLine] = []
     tick = 0
@@ -169,6 +179,6 @@ def read_log(text: str) -> list[LogLine]:
 
 
 def tick_in(line: str) -> int | None:
-    """Return the bracketed tick at the beginning of a line, None if there is none."""
+    """Return the first number in brackets, such as `[42]`, near the start of `line`, or None."""
     found = _TICK.search(line[:200])
     return int(found[1]) if found else None

@@ -1,8 +1,8 @@
-"""The official rubric of the membership assignment (MP1), with the oddities of its shell script.
+"""The official rules of the membership assignment (MP1), including the quirks of its shell script.
 
-The script expects ten peers.  For other numbers its rules are scaled: every other peer removes the
-failed one, or half of the peers fail.  Then addresses match as a whole, since `1.0.0.0:0` is a
-substring of `11.0.0.0:0`.
+The script expects ten peers. For other group sizes we scale its rules: all other peers must remove
+the failed peer, or half of the peers fail. In that case we also match whole addresses only, because
+`1.0.0.0:0` is a substring of `11.0.0.0:0`.
 """
 
 import re
@@ -28,7 +28,7 @@ from ringscope.exports.debug_log import LogLine
 from ringscope.phrasing import pluralize
 
 MembershipTest = Literal["single", "multi", "drop"]
-#: The scenarios of this assignment, in the order of its grader, with their names in check ids.
+#: Maps each MP1 scenario to the prefix of its check ids, in the order of the grading script.
 MEMBERSHIP_TESTS: Mapping[str, MembershipTest] = {
     "singlefailure": "single",
     "multifailure": "multi",
@@ -36,10 +36,10 @@ MEMBERSHIP_TESTS: Mapping[str, MembershipTest] = {
 }
 
 COURSE_PEERS = 10
-#: Tick of the first failure, by which all peers should have joined; later with many peers.
+#: The tick of the first failure, by which all peers should have joined. Large groups add a delay.
 JOIN_TICK = 100
 _ADDRESS = re.compile(r"\d+\.\d+\.\d+\.\d+:\d+")
-#: Fields of a log line that are separated by spaces, from 1.
+#: Numbers of the space-separated fields of a log line, counted from 1 as in `cut`.
 _LOGGER_AND_MESSAGE = (2, 4, 5, 6, 7)
 _MESSAGE = (4, 5, 6, 7)
 
@@ -51,9 +51,11 @@ def grade_membership(
     join_tick: int = JOIN_TICK,
     edition: Edition = EDITIONS[NEWEST_EDITION],
 ) -> list[OfficialResult]:
-    """Apply the official rules to a dbg.log.
+    """Apply the official MP1 rules to the lines of a dbg.log, and return one result per check.
 
-    peers: their number; join_tick: tick by which all should have joined.
+    Args:
+        peers: The number of peers in the group.
+        join_tick: The tick by which all peers should have joined.
     """
     lines = before_binary_data(lines)
     unique = _sort_unique if edition.sorts else _uniq
@@ -73,7 +75,8 @@ def grade_membership(
     results = [result.worth(edition.drop_points) for result in results]
     if not edition.drop_accuracy:
         return results
-    # This check looks for the bare word.  With several lines its grep fails, and so finds no fault.
+    # This check searches for the word "failed" alone. If several lines match, the script's next
+    # grep fails, and so it finds no false removal.
     with_word, is_removed = unique(grep_file(grep("failed"), lines)), results[-1].check.evidence
     if len(with_word) > 1 and is_removed:
         reason = "Several lines have the word 'failed', so the grader sees no false removal."
@@ -86,7 +89,7 @@ def _join(
 ) -> OfficialResult:
     joins = grep_file(grep("joined"), lines)
     logged = [cut_fields(line.text, _LOGGER_AND_MESSAGE) for line in joins]
-    sorts = edition.sorts or test == "drop"  # the one place where the first script does, too
+    sorts = edition.sorts or test == "drop"  # Even the first edition sorts in this test.
     pairs = set(logged) if sorts else [pair for pair, _ in groupby(logged)]
     expected = peers * peers
     if len(pairs) == expected:
@@ -114,7 +117,7 @@ def _join(
 
 
 def _others_by_logger(joins: Sequence[LogLine], peers: int) -> dict[str, int]:
-    """Return the number of different members, without itself, that each peer logged as joined."""
+    """Return, for each peer's address, how many different other members it logged as joined."""
     by_logger: dict[str, set[str]] = {}
     for line in joins:
         by_logger.setdefault(cut(line.text, 2), set()).add(cut_fields(line.text, _MESSAGE))
@@ -181,9 +184,10 @@ def _accuracy(
 def _multi_completeness(
     failed: str, removals: Sequence[LogLine], peers: int, is_capped: bool
 ) -> OfficialResult:
-    """Give two points, with ten peers, for each failed peer that all survivors removed."""
+    """Award points for each failed peer that all survivors removed (2 each with ten peers)."""
     expected, survivors = peers // 2, peers - peers // 2
-    victims = split_words(failed)[: expected + 1 if is_capped else None]  # six peers, not five
+    # The script has an off-by-one error: it examines six peers instead of five.
+    victims = split_words(failed)[: expected + 1 if is_capped else None]
     counts = _lines_with(victims, removals, peers)
     good = sum(1 for victim in victims if counts[victim] >= survivors)
     lacking = [f"{victim} by {seen}" for victim, seen in counts.items() if seen < survivors]
@@ -204,7 +208,11 @@ def _multi_completeness(
 def _multi_accuracy(
     failures: Sequence[LogLine], removals: Sequence[LogLine], peers: int, is_capped: bool
 ) -> OfficialResult:
-    """Give two points, with ten peers, for each one that the right number of lines do not name."""
+    """Check accuracy when half of the peers fail, in the indirect way of the course's script.
+
+    With ten peers, each failed peer earns 2 points if exactly 20 removal lines do not name it.
+    Those are the lines in which the five survivors remove the four other failed peers.
+    """
     failed = _addresses(failures)
     expected, survivors = peers // 2, peers - peers // 2
     wanted = survivors * (expected - 1)
@@ -230,12 +238,15 @@ def _multi_accuracy(
 
 
 def _share(good: int, expected: int) -> int:
-    """Return the points for `good` of `expected` failed peers, of 10."""
+    """Return the points, out of 10, if `good` of the `expected` failed peers pass the check."""
     return 10 * good // expected if expected else 10
 
 
 def _address_matcher(addresses: str, peers: int) -> Matcher:
-    """Return the test for lines that name an address, as a whole unless there are ten peers."""
+    """Return a predicate for log lines that contain the address.
+
+    With ten peers it matches substrings, as the script does. Otherwise it matches whole addresses.
+    """
     if peers == COURSE_PEERS or len(split_words(addresses)) != 1:
         return grep_unquoted(addresses)
     whole = re.compile(rf"(?<![0-9.]){re.escape(addresses)}(?![0-9])")
@@ -248,12 +259,12 @@ def _sort_unique(lines: Sequence[LogLine]) -> list[LogLine]:
 
 
 def _uniq(lines: Sequence[LogLine]) -> list[LogLine]:
-    """Return the lines that differ from the one before, as `uniq` does."""
+    """Drop each line whose text equals that of the previous line, as `uniq` does."""
     return [next(equal) for _, equal in groupby(lines, key=lambda line: line.text)]
 
 
 def _lines_with(victims: Sequence[str], removals: Sequence[LogLine], peers: int) -> dict[str, int]:
-    """Return the number of lines that name each address."""
+    """Return, for each address in `victims`, the number of removal lines that contain it."""
     if peers == COURSE_PEERS:
         return {
             victim: sum(map(grep_unquoted(victim), (line.text for line in removals)))
@@ -266,7 +277,7 @@ def _lines_with(victims: Sequence[str], removals: Sequence[LogLine], peers: int)
 def _lines_without(
     victims: Sequence[str], removals: Sequence[LogLine], peers: int
 ) -> dict[str, int]:
-    """Return the number of lines that do not name each address."""
+    """Return, for each address in `victims`, the number of removal lines that do not contain it."""
     if peers == COURSE_PEERS:
         texts = [line.text for line in removals]
         return {victim: sum(map(grep_unquoted_inverted(victim), texts)) for victim in victims}
@@ -277,7 +288,7 @@ def _lines_without(
 def _unrelated_lines(
     victims: Sequence[str], removals: Sequence[LogLine], peers: int
 ) -> list[LogLine]:
-    """Return the lines that name none of the addresses."""
+    """Return the removal lines that contain none of the addresses in `victims`."""
     if peers == COURSE_PEERS:
         tests = [grep_unquoted(victim) for victim in victims]
         return [line for line in removals if not any(test(line.text) for test in tests)]
@@ -290,7 +301,7 @@ def _by_tick(lines: Sequence[LogLine]) -> list[LogLine]:
 
 
 def _addresses(failures: Sequence[LogLine]) -> str:
-    """Return the first words of the failure lines, separated by spaces."""
+    """Return the addresses that the failure lines begin with, joined by spaces."""
     return " ".join(split_words(line.text)[0] for line in failures)
 
 

@@ -1,7 +1,7 @@
-"""The official rubric of the key-value store assignment (MP2), with the oddities of its script.
+"""The official rules of the key-value store assignment (MP2), including the quirks of its script.
 
-The script counts lines with certain words.  For reads and updates it counts them in the windows of
-time between the six operations of the test.
+The script counts the log lines that contain certain words. The read and update tests each send six
+operations, and the script counts result lines in the time windows between them.
 """
 
 from collections.abc import Sequence
@@ -27,7 +27,7 @@ from ringscope.phrasing import pluralize
 
 #: The scenarios of this assignment, in the order of its grader.
 STORE_TESTS: tuple[OperationKind, ...] = ("create", "delete", "read", "update")
-#: Result lines of one operation: three replicas and the coordinator.
+#: The number of result lines per operation: one from each of three replicas and the coordinator.
 RESULT_LINES = 4
 INVALID_KEY = "invalidKey"
 #: The default time after which a coordinator gives up an operation, in ticks.
@@ -37,7 +37,10 @@ OPERATION_TIMEOUT = 10
 def grade_store(
     test: OperationKind, lines: Sequence[LogLine], timeout: int = OPERATION_TIMEOUT
 ) -> list[OfficialResult]:
-    """Apply the official rules to a dbg.log; `timeout`: of an operation, in ticks."""
+    """Apply the official MP2 rules to the lines of a dbg.log, and return one result per check.
+
+    `timeout` is the number of ticks after which a coordinator gives up an operation.
+    """
     lines = before_binary_data(lines)
     if test == "create":
         return _grade_create(lines, timeout)
@@ -75,7 +78,7 @@ def _grade_delete(lines: Sequence[LogLine], timeout: int) -> list[OfficialResult
 
 
 def _end_tick(operations: Sequence[LogLine], timeout: int) -> int | None:
-    """Return the tick by which all operations have ended, None if there are none."""
+    """Return the tick by which all `operations` must have ended, or None if there are none."""
     return max(line.tick for line in operations) + timeout + 1 if operations else None
 
 
@@ -86,7 +89,7 @@ def _success_per_key(
     expected: int,
     timeout: int,
 ) -> OfficialResult:
-    """Check for four success lines per operation in all (`expected` operations), and per key."""
+    """Check that each key has four success lines, and that the total is four times `expected`."""
     verb = check.split(".")[0]
     keys = [key for line in operations for key in split_words(cut(line.text, 7))]
     if verb == "delete":
@@ -123,19 +126,19 @@ def _success_per_key(
 
 
 def _miscounted_key(keys: Sequence[str], successes: Sequence[LogLine]) -> tuple[str, int] | None:
-    """Return the first key without exactly four success lines, and their number; None if none."""
+    """Return (key, count) for the first key without exactly four success lines, or None."""
     counts = count_matches(keys, [line.text for line in successes])
     return next(((key, counts[key]) for key in keys if counts[key] != RESULT_LINES), None)
 
 
 class _SixOperations:
-    """The six reads or updates of a run, and the result lines in the windows between them."""
+    """Grades the read or update test by counting the result lines between its six operations."""
 
     def __init__(self, test: OperationKind, lines: Sequence[LogLine], timeout: int) -> None:
         self.test, self.timeout = test, timeout
         self.operations = _lines_containing(lines, f"{test} operation")
         fields = sorted(without_brackets(cut(line.text, 3)) for line in self.operations)
-        #: Ticks of the operations, sorted as text: the order in which the script numbers them.
+        #: The ticks of the operations, sorted as text because the script orders them that way.
         self.times = [word for field in fields for word in split_words(field)]
         first = self._lines_with_time(0)
         self.key = "\n".join(cut(line.text, 7) for line in first).rstrip("\n")
@@ -151,7 +154,7 @@ class _SixOperations:
         self.failures = _lines_containing(lines, f"{test} fail")
 
     def _lines_with_time(self, index: int) -> list[LogLine]:
-        """Return the operation lines with the digits of a time anywhere in them."""
+        """Return the operation lines that contain `times[index]` anywhere, as grep finds them."""
         if index >= len(self.times):
             return []
         has_time = grep(self.times[index])
@@ -233,7 +236,7 @@ class _SixOperations:
         first: int,
         following: int | None,
     ) -> tuple[str, str]:
-        """Return what was expected, and what was seen."""
+        """Return the texts (expected, seen) for the check `part`."""
         start = self._time(first)
         end = None if following is None else self._time(following)
         if start is None or (following is not None and end is None):
@@ -255,7 +258,7 @@ class _SixOperations:
 
 
 def _result_tick(text: str) -> int | None:
-    """The tick of a result line as the tester reads it: the second word of the trimmed line."""
+    """Return the tick of a trimmed result line, which the script takes from its second word."""
     return number(without_brackets(cut(text, 2)))
 
 

@@ -1,4 +1,4 @@
-"""The results of grading: checks with points, verdict, reason and evidence."""
+"""The data types for grading results: checks, sections, reports and explanations of lost points."""
 
 from collections.abc import Iterator, Sequence
 from math import sqrt
@@ -6,26 +6,31 @@ from typing import Literal
 
 import msgspec
 
-#: The most log lines that a check has as evidence.
+#: The maximum number of log lines that a check keeps as evidence.
 MAX_EVIDENCE = 20
 
 
 class LogEvidence(msgspec.Struct, frozen=True, gc=False):
-    """A line of a log that a check is based on: its number in the file (from 1), tick and text."""
+    """A log line that a check is based on. `line` is its number in the file, counted from 1."""
 
     line: int
     tick: int
     text: str
 
 
-#: The program crashes; it stops early; it may have stopped without a trace; it earns nothing where
-#: it is handed in; the code is not written yet, so this is a first step; any other defect.
+#: The category of a defect:
+#: - "crash": The program crashes.
+#: - "stop": The program stops early.
+#: - "unseen-stop": The program may have stopped without leaving a trace.
+#: - "build": The submission would earn no points where it is handed in.
+#: - "start": The code is not written yet, so the advice is a first step.
+#: - "": Any other defect.
 CauseKind = Literal["crash", "stop", "unseen-stop", "build", "start", ""]
-#: What a function of the student is there for; or the name of a client's operation.
+#: The purpose of a function in the student's code, or the name of a client operation.
 Task = Literal[
     "join", "receive", "tick", "ring", "serve", "stabilise", "create", "read", "update", "delete"
 ]
-#: A step on the way of a heartbeat, or of an operation.
+#: A step in the processing of a heartbeat or a client operation.
 Link = Literal[
     "joined", "raised", "sent", "arrived", "stored", "timed-out", "removed", "logged", "answered",
     "counted", "repaired",
@@ -33,18 +38,22 @@ Link = Literal[
 
 
 class Cause(msgspec.Struct, frozen=True, gc=False):
-    """A defect that cost points.
+    """A defect in a student's program that cost points.
 
-    title: the defect in a few words; the same in all checks that it costs points.
-    finding: what the log shows, in sentences.
-    reasons: what in a program does that.  One: the log excludes the others.  Several: the log fits
-    each of them, so the cause is uncertain.  None: there is no more to say than the finding.
-    line: the line of the log that shows it best.
-    place: where a live run locates it in the code, as `file:line`.  tick, peer: where it shows.
-    id: names the defect for programs, as its title may change; empty in older grades.
-    task: that of the function in which this defect usually lies, if it has one.
-    link: the step of a heartbeat or an operation at which this defect shows, if it has one.
-    detector: the id of the one that has found it; empty if it needs none, as a crash.
+    Attributes:
+        title: The defect in a few words. It is the same in all checks that the defect affects.
+        finding: What the log shows, in sentences.
+        reasons: The programming mistakes that could produce the finding. If there are several, the
+            log fits each of them and the cause is uncertain. The list may be empty.
+        line: The log line that shows the defect best.
+        place: The location in the code as `file:line`, if a live run has found it.
+        tick: The tick in which the defect shows, if known.
+        peer: The peer at which the defect shows, if known.
+        id: A stable name for programs, since `title` may change. It is empty in older grades.
+        task: The purpose of the function that usually contains this defect, if any.
+        detector: The id of the detector that found the defect. It is empty if none was needed, as
+            for a crash.
+        link: The step of a heartbeat or an operation at which the defect shows, if any.
     """
 
     title: str
@@ -62,7 +71,7 @@ class Cause(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def text(self) -> str:
-        """The finding and its reasons, in sentences."""
+        """The finding followed by its possible reasons, as a text for the student."""
         if not self.reasons:
             return self.finding
         *others, last = self.reasons
@@ -72,15 +81,19 @@ class Cause(msgspec.Struct, frozen=True, gc=False):
 
 
 class LostPoints(msgspec.Struct, frozen=True, gc=False):
-    """Explains to a student why a check lost points.
+    """An explanation for a student of why a check lost points.
 
-    rule: what the check requires, in a sentence.
-    expected, seen: in figures.
-    peers, keys: those involved, as far as the log shows.
-    causes: sentences, the most specific first.  If `specific`, each is based on lines of the log;
-    else there is one, a hint where to look.
-    more: number of further lines that support them, beyond the check's evidence.
-    defects: those of the causes that a student can mend, in parts.
+    Attributes:
+        rule: What the check requires, in a sentence.
+        expected: What the check expected, with numbers.
+        seen: What the check found instead.
+        peers: The peers involved, as far as the log shows them.
+        keys: The keys involved, as far as the log shows them.
+        causes: Sentences about the causes, the most specific first.
+        specific: Whether each cause is based on log lines. If false, `causes` has only a general
+            hint about where to look.
+        more: The number of supporting log lines that are not in the check's evidence.
+        defects: The causes that the student can fix, in structured form.
     """
 
     rule: str
@@ -95,15 +108,17 @@ class LostPoints(msgspec.Struct, frozen=True, gc=False):
 
 
 class Check(msgspec.Struct, frozen=True, gc=False):
-    """The result of one rule.
+    """The result of checking one grading rule.
 
-    id: stable name such as `read.3.1`.
-    passed: None while the run has not reached the tick that decides the check.
-    reason: one sentence with what was expected and what was seen.
-    tick: when it happened, None if there is no such tick.
-    explanation: of lost points; None if there are none, or if none was requested.
-    expected_failures: transactions that have to fail for this check; known only where a run is
-    shown with its operations.
+    Attributes:
+        id: A stable name, such as `read.3.1`.
+        passed: Whether the check passed, or None if it is not decided.
+        reason: A sentence that states what was expected and what was seen.
+        tick: The tick that the result refers to, if any.
+        explanation: Why points were lost. It is None if no points were lost, or if no explanation
+            was requested.
+        expected_failures: The transaction numbers of the operations that this check expects to
+            fail. They are filled in only when a run is shown with its operations.
     """
 
     id: str
@@ -119,9 +134,9 @@ class Check(msgspec.Struct, frozen=True, gc=False):
 
 
 class Section(msgspec.Struct, frozen=True, gc=False):
-    """The checks of one assignment, in the official order, and their sum.
+    """The checks of one assignment in the official order, with their total and maximum points.
 
-    total: has a fraction only if staff have corrected it.
+    `total` is a whole number unless the course staff have adjusted it.
     """
 
     total: int | float
@@ -130,17 +145,19 @@ class Section(msgspec.Struct, frozen=True, gc=False):
 
     @classmethod
     def of(cls, checks: Sequence[Check]) -> "Section":
-        """Return the section of `checks`, with the sums of their points."""
+        """Create a section from `checks` by adding up their points."""
         return cls(sum(c.points for c in checks), sum(c.max for c in checks), tuple(checks))
 
 
 class Report(msgspec.Struct, frozen=True):
-    """The grade of one seed: both assignments.
+    """The grade for one seed, with a section for each assignment (MP1 and MP2).
 
-    properties: checks without points, of the scenarios that have no test of the course, or more
-    than that.  `passed` is None if the run ended before the property was decided.
-    unchecked: ids of such properties that the run did not put to the test, and need not have.
-    unchanged: the sentences of the author's invariants that were at stake in none of its runs.
+    Attributes:
+        properties: Checks that give no points, such as the properties of runs that a course test
+            does not fully cover. Their `passed` is None if the run ended before they were decided.
+        unchecked: The ids of the properties that the run did not test and was not required to test.
+            They do not affect the verdict.
+        unchanged: The descriptions of the user's invariants that no run exercised.
     """
 
     seed: int
@@ -152,11 +169,11 @@ class Report(msgspec.Struct, frozen=True):
 
 
 def wilson_interval(passed: int, total: int, confidence: float = 0.95) -> tuple[float, float]:
-    """Return the ends of the score interval (Wilson, 1927) for the rate of runs that pass.
+    """Return the Wilson score interval (Wilson, 1927) for the pass rate, as (low, high).
 
-    passed, total: runs of the sample.  Raises ValueError for impossible counts.
-    Unlike the normal approximation, the interval stays within 0 and 1, and does not shrink to a
-    point when all runs passed.
+    `passed` of `total` sampled runs have passed. Unlike the normal approximation, this interval
+    stays between 0 and 1, and does not shrink to a point when all runs pass. Raises `ValueError`
+    for impossible counts, or if `confidence` is not strictly between 0 and 1.
     """
     if not 0 <= passed <= total:
         raise ValueError(f"{passed} of {total} cannot have passed")
@@ -164,7 +181,7 @@ def wilson_interval(passed: int, total: int, confidence: float = 0.95) -> tuple[
         raise ValueError(f"a confidence lies between 0 and 1, not {confidence}")
     if total == 0:
         return 0.0, 1.0
-    from statistics import NormalDist  # most commands grade one seed, and need no interval
+    from statistics import NormalDist  # Imported late, because most commands do not need it.
 
     z = NormalDist().inv_cdf((1 + confidence) / 2)
     share = passed / total

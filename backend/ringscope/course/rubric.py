@@ -1,4 +1,4 @@
-"""The official rules: points, title and text of every check of the course's graders."""
+"""The points, title and description of every check in the course's grading scripts."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import islice
@@ -11,12 +11,12 @@ from ringscope.exports.debug_log import LogLine
 
 
 class OfficialRule(NamedTuple):
-    """A check of the course's graders.  `text`: what it wants, in sentences."""
+    """One check of the course's grading scripts. `text` describes what the check requires."""
 
     points: int
     title: str
     text: str
-    #: The same to follow "Expected", if the text says nothing else.
+    #: The requirement worded to follow "Expected". It is empty if `text` says more than that.
     wants: str = ""
 
 
@@ -138,9 +138,9 @@ _OF_ANY_EDITION = {
 
 
 class OfficialResult(NamedTuple):
-    """A check, and what was expected and seen, in figures.
+    """The result of an official check, with texts that state what was expected and what was seen.
 
-    decided_at: tick whose log lines decide the check; None: the end of the run decides it.
+    `decided_at` is the tick whose log lines decide the check, or None if the end of the run does.
     """
 
     check: Check
@@ -149,13 +149,16 @@ class OfficialResult(NamedTuple):
     seen: str
 
     def worth(self, points: int) -> "OfficialResult":
-        """Return the result with `points` as its maximum."""
+        """Return a copy whose maximum is `points`, with the earned points scaled to match."""
         earned = self.check.points * points // self.check.max
         return self._replace(check=replace(self.check, points=earned, max=points))
 
     @property
     def with_explanation(self) -> Check:
-        """The check; if it lost points, with an explanation that has no causes yet."""
+        """The check, with a basic explanation attached if it did not pass.
+
+        The explanation states the rule and what was seen, but no causes yet.
+        """
         if self.check.passed:
             return self.check
         explanation = LostPoints(_OF_ANY_EDITION[self.check.id].text, self.expected, self.seen)
@@ -170,12 +173,14 @@ def official_result(
     *,
     decided: int | None,
 ) -> OfficialResult:
-    """Return the result of the rule `check_id`; it passed if it has full points.
+    """Build the result of the rule `check_id`. The check passes if it has full points.
 
-    points: True for full points, False for none.
-    reason: (expected, seen), or one sentence instead.
-    evidence: lines of the log; the check keeps the first `MAX_EVIDENCE`, and the tick of the last.
-    decided: see `OfficialResult.decided_at`.
+    Args:
+        points: The points earned, or True for full points and False for none.
+        reason: A pair of texts (expected, seen), or one complete sentence.
+        evidence: Log lines. The check keeps the first `MAX_EVIDENCE`, and takes its tick from the
+            last one kept.
+        decided: The tick whose log lines decide the check, or None if the end of the run does.
     """
     max_points, title, text, wants = _OF_ANY_EDITION[check_id]
     points = max_points * points if isinstance(points, bool) else points
@@ -192,7 +197,7 @@ def official_result(
 
 
 def ticks_of(lines: Sequence[LogLine]) -> str:
-    """Return the ticks of lines as ` at tick 151` or ` at ticks 151 to 153`, "" for no lines."""
+    """Describe the ticks of `lines` as ` at tick 151` or ` at ticks 151 to 153`, or "" if empty."""
     ticks = [line.tick for line in lines]
     if not ticks:
         return ""

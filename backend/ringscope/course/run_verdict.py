@@ -1,7 +1,7 @@
-"""The verdict on one run: which of its checks count, and what they come to.
+"""Decide whether a single run has passed, failed or is undecided.
 
-The course's test alone decides a run that is nothing but that test, unless its code fails.  Any
-other run has to keep its properties, too.
+A run that consists only of a course test is decided by that test, and by errors in the user's code.
+Any other run must also satisfy its properties.
 """
 
 from collections.abc import Sequence
@@ -34,11 +34,13 @@ if TYPE_CHECKING:
 
 
 class RunVerdict(msgspec.Struct, frozen=True):
-    """The verdict on a run that has ended: its `outcome`, and that in a sentence as `summary`.
+    """The verdict on a finished run.
 
-    `check`: the first one that has failed, or else is undecided; null if the run has passed.
-    `of_properties`: the outcome of its properties alone. It can differ from `outcome` only where a
-    test of the course gives points.
+    Attributes:
+        summary: The outcome in words.
+        check: The first failed check, or else the first undecided one. Null if the run passed.
+        of_properties: The outcome if only the run's properties are considered. It can differ from
+            `outcome` only if a course test applies.
     """
 
     outcome: GradingVerdict
@@ -54,7 +56,7 @@ class RunVerdict(msgspec.Struct, frozen=True):
         properties: "Sequence[PropertySummary]",
         errors: NodeErrors,
     ) -> "RunVerdict":
-        """Return the verdict from what was observed; the parameters are those of `run_report`."""
+        """Compute the verdict from a run's (MP1, MP2) sections, properties and node errors."""
         from ringscope.history.properties.evidence import lacking_evidence
 
         report = run_report(run, points, properties, errors)
@@ -65,7 +67,10 @@ class RunVerdict(msgspec.Struct, frozen=True):
 
 
 def counts_properties(run: RunInputs) -> bool:
-    """Return whether more happens in a run than a test of the course looks at."""
+    """Return whether the properties of `run`, and not only a course test, affect its verdict.
+
+    They do if no course test applies, or if the run has actions or message loss beyond the test.
+    """
     scenario = run.scenario
     has_other_loss = scenario.single_failure is None and scenario.drop_messages
     return bool(course_test(scenario) is None or scenario.timeline or run.lines or has_other_loss)
@@ -77,7 +82,11 @@ def run_report(
     properties: "Sequence[PropertySummary]",
     errors: NodeErrors,
 ) -> Report:
-    """Return all checks that decide a run.  `properties` are needed only if `counts_properties`."""
+    """Return a report with all checks that determine the verdict on `run`.
+
+    `points` is the pair of sections (MP1, MP2). `properties` is used only if `counts_properties` is
+    true for the run, and `errors` only if it is false.
+    """
     scenario, offered, is_test = run.scenario, run.scenario.capabilities, course_test(run.scenario)
     checks = []
     if error := is_test and offered.make_error():
@@ -103,7 +112,11 @@ def _with_properties(
     properties: "Sequence[PropertySummary]",
     lacking: "Sequence[PropertySummary]",
 ) -> Report:
-    """Return the report with a check for each property; of those not checked, `lacking` count."""
+    """Return `report` with a check added for each property.
+
+    An untested property is listed in `unchecked`, which exempts it from the verdict, unless it is
+    in `lacking`.
+    """
     checks, unchecked = [*report.properties], []
     for one in properties:
         where, title = f"{name}.{one.name}", f"{one.name.capitalize()} in {name}"
@@ -116,10 +129,12 @@ def _with_properties(
 
 
 class RunJudge:
-    """Has the `observers` that the verdict on a `run` needs besides its properties.
+    """Collects the log and the node errors of a run, and computes the verdict from them.
 
-    log: its dbg.log; empty unless the course's rules cover the run.  That of a large group would
-    take gigabytes, so it lacks joins and removals, which are counted for a test of MP1.
+    Attributes:
+        observers: The observers that must receive the run's events. They do not check properties.
+        log: The run's dbg.log, which stays empty unless a course test applies. For a large group it
+            omits joins and removals, which would take gigabytes. An MP1 test counts them instead.
     """
 
     def __init__(self, run: RunInputs) -> None:
@@ -133,13 +148,13 @@ class RunJudge:
             self.observers.append(self._counted)
 
     def results(self) -> list[OfficialResult]:
-        """Return the results of the course's rules, once the run has ended."""
+        """Return the results of the course's rules. Call this only after the run has ended."""
         scenario = self._run.scenario
         if self._counted and self._test:
             return if_repeatable(scenario, self._counted.results(MEMBERSHIP_TESTS[self._test]))
         return evaluate_rules(scenario, self.log.lines)
 
     def verdict(self, properties: "Sequence[PropertySummary]") -> RunVerdict:
-        """Return the verdict, once the run has ended."""
+        """Return the verdict, given the run's property results. The run must have ended."""
         points = sections_after(self._run.scenario, self.results(), None)
         return RunVerdict.of(self._run, points, properties, self.errors)

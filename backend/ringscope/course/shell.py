@@ -1,7 +1,7 @@
-"""The Unix tools that the course's graders use, with the same results for the same text.
+"""Python versions of the Unix tools that the course's grading scripts use, such as grep and cut.
 
-The official graders are two shell scripts.  Their oddities (an unquoted variable, a key used as a
-regular expression) decide points, so the official rubrics are written with these functions.
+Quirks of the scripts affect the points, for example an unquoted variable or a key that is used as a
+regular expression. The official rules are written with these functions to get the same results.
 """
 
 import re
@@ -15,7 +15,7 @@ from ringscope.lazy import lazy_pattern
 
 Matcher = Callable[[str], bool]
 
-#: Above this number of comparisons of a word with a line, `count_matches` looks words up instead.
+#: If the number of words times the number of lines exceeds this, `count_matches` uses set lookups.
 MANY_COMPARISONS = 1_000_000
 #: Size of the buffer with which grep reads a file, in bytes.
 GREP_BUFFER = 96 * 1024
@@ -25,17 +25,17 @@ MAX_ARGUMENT = 128 * 1024 - 1
 _PLAIN = lazy_pattern(r"[\w:,=/ ]*")
 #: Bytes that are not UTF-8, as Python's `surrogateescape` decodes them.
 _INVALID = lazy_pattern("[\ud800-\udfff]")
-#: Letters beyond ASCII that `grep -i` equates with ASCII ones: long s, dotless i.
+#: Non-ASCII letters that `grep -i` treats as ASCII letters: the long s and the dotless i.
 _FOLDED_TO_ASCII = {0x17F: "s", 0x131: "i"}
 _INTEGER = lazy_pattern(r"\s*[+-]?0*[0-9]{1,19}[ \t]*")
 _ESCAPE = lazy_pattern(r"\\(.)")
 
 
 def grep(pattern: str) -> Matcher:
-    """Return a function that tests whether `grep "pattern"` finds a line.
+    """Return a predicate for the lines that `grep "pattern"` would match.
 
-    Each line of `pattern` is an alternative.  A pattern that is invalid, begins like an option, or
-    is too long for a command line matches nothing.
+    Each line of `pattern` is an alternative. A pattern matches nothing if it is invalid, looks like
+    an option, or is too long for a command line.
     """
     if (pattern.startswith("-") and pattern != "-") or _size(pattern) > MAX_ARGUMENT:
         return _matches_nothing
@@ -48,10 +48,10 @@ def grep(pattern: str) -> Matcher:
 
 
 def count_matches(patterns: Iterable[str], lines: Sequence[str]) -> dict[str, int]:
-    """Return the number of lines that `grep` finds for each pattern.
+    """Return, for each pattern, the number of `lines` that `grep` would match.
 
-    For many plain words in many lines, each substring of a line is looked up among the words: that
-    takes time in proportion to the lines alone.
+    If there are many plain words and many lines, the substrings of each line are looked up in a set
+    of the words. The time then does not grow with the number of words.
     """
     words = set(patterns)
     plain = {word for word in words if word and word[0] != "-" and _PLAIN.fullmatch(word)}
@@ -68,40 +68,48 @@ def count_matches(patterns: Iterable[str], lines: Sequence[str]) -> dict[str, in
 
 
 def grep_unquoted(words: str) -> Matcher:
-    """Return the test of `grep $words` in a pipe, where words after the first are names of files.
+    """Return a predicate for the lines that an unquoted `grep $words` would match in a pipe.
 
-    These files do not exist, so grep finds something only if there is exactly one word.
+    grep treats all words after the first as file names. Those files do not exist, so nothing
+    matches unless there is exactly one word.
     """
     split = split_words(words)
     return grep(split[0]) if len(split) == 1 else _matches_nothing
 
 
 def grep_unquoted_inverted(words: str) -> Matcher:
-    """Return the test of `grep -v $words` in a pipe; when grep fails, it prints no lines."""
+    """Return a predicate for the lines that an unquoted `grep -v $words` would print in a pipe.
+
+    If grep would fail, for example because there are several words, no line matches.
+    """
     found = grep_unquoted(words)
     return _matches_nothing if found is _matches_nothing else lambda line: not found(line)
 
 
 def grep_file(found: Matcher, lines: Iterable[LogLine]) -> list[LogLine]:
-    """Return the lines of a file that `grep` prints in a UTF-8 locale.
+    """Return the `lines` that match `found` and that `grep` would print in a UTF-8 locale.
 
-    It also finds lines that are not valid UTF-8, but does not print them, since it considers them
-    binary data.  `lines` have been decoded with Python's `surrogateescape`.
+    grep treats lines with invalid UTF-8 as binary data and does not print them. `lines` must have
+    been decoded with `errors="surrogateescape"`.
     """
     return [line for line in lines if found(line.text) and not _INVALID.search(line.text)]
 
 
 def containing(phrase: str) -> Matcher:
-    """Return the test of `grep -i`; `phrase` has lower-case letters and no special characters."""
+    """Return a predicate for lines that contain `phrase`, ignoring case as `grep -i` does.
+
+    `phrase` must be in lower case and have no special characters.
+    """
     return lambda line: (
         phrase in (line.lower() if line.isascii() else line.lower().translate(_FOLDED_TO_ASCII))
     )
 
 
 def before_binary_data(lines: Sequence[LogLine]) -> Sequence[LogLine]:
-    """Return the lines that `grep` can print: those before the first buffer with a NUL byte.
+    """Return the lines that `grep` would print from a file that may contain a NUL byte.
 
-    Not exact if a line of several thousand bytes crosses the end of a buffer.
+    grep reads in blocks, and stops printing at the first block that contains a NUL byte. The result
+    is not exact if a line of several thousand bytes crosses the end of a block.
     """
     first = next((index for index, line in enumerate(lines) if "\0" in line.text), None)
     if first is None:
@@ -126,7 +134,7 @@ def cut(line: str, field: int) -> str:
 
 
 def cut_fields(line: str, fields: Sequence[int]) -> str:
-    """Return the output of `cut -d" "` for several fields."""
+    """Return the given space-separated fields of `line`, counted from 1, as `cut -d" "` does."""
     if " " not in line:
         return line
     parts = line.split(" ")
@@ -134,15 +142,15 @@ def cut_fields(line: str, fields: Sequence[int]) -> str:
 
 
 def without_brackets(text: str) -> str:
-    """Replace brackets by single spaces, as two calls of `tr -s` do."""
+    """Replace each run of square brackets and spaces by one space, as the script's `tr -s` does."""
     return re.sub(r"[\[ ]+", " ", re.sub(r"[\] ]+", " ", text))
 
 
 def read_lines(lines: Sequence[LogLine]) -> list[tuple[LogLine, str]]:
-    """Return the lines as a `while read` loop sees them: trimmed, with backslashes as escapes.
+    """Pair each line with the text that a shell `while read` loop would get for it.
 
-    A backslash at the end of a line joins it to the next one.  If the last line ends in one, the
-    loop skips it.
+    The text is trimmed, and backslash escapes are removed. A backslash at the end of a line joins
+    it to the next line. If the last line ends in a backslash, it is skipped.
     """
     read: list[tuple[LogLine, str]] = []
     joined: list[str] = []
@@ -157,7 +165,7 @@ def read_lines(lines: Sequence[LogLine]) -> list[tuple[LogLine, str]]:
 
 
 def number(text: str | None) -> int | None:
-    """Return the integer that `[ ... -ge ... ]` reads, None if that is an error."""
+    """Parse `text` as an integer as the shell's `[ a -ge b ]` does, or return None if invalid."""
     if text is None or not _INTEGER.fullmatch(text):
         return None
     value = int(text)
@@ -200,9 +208,10 @@ def _size(text: str) -> int:
 _GNU_ESCAPES = {"w": r"\w", "W": r"\W", "b": r"\b", "B": r"\B", "s": r"\s", "S": r"\S"}
 _GNU_ESCAPES |= {"<": r"\b(?=\w)", ">": r"\b(?<=\w)"}
 _REPEATS = ("*", "+", "?")
-#: Ordinary characters in a bracket expression of grep, but special in Python's, now or in future.
+#: Matches what must be translated inside `[...]`: named classes, and characters that are ordinary
+#: for grep but are special for Python's `re` or may become so.
 _SPECIAL_IN_SETS = lazy_pattern(r"\[:(\w+):\]|[\\\[&~|]|-(?=-)")
-#: Classes such as `[:digit:]`, for ASCII; beyond it they depend on the grader's locale.
+#: The ASCII characters of classes such as `[:digit:]`. Other characters depend on the locale.
 _CLASSES = {
     "alnum": "0-9A-Za-z", "alpha": "A-Za-z", "blank": r" \t", "cntrl": r"\0-\x1f\x7f",
     "digit": "0-9", "graph": "!-~", "lower": "a-z", "print": " -~", "punct": r"!-/:-@\[-`{-~",
@@ -212,7 +221,10 @@ _CLASSES = {
 
 @lru_cache(maxsize=4096)
 def basic_expression(pattern: str) -> re.Pattern[str]:
-    """Translate a pattern of grep; raises `re.error` for one that grep rejects."""
+    """Compile a grep basic regular expression into an equivalent Python pattern.
+
+    Raises `re.error` if grep would reject the pattern.
+    """
     out: list[str] = []
     position = 0
     while position < len(pattern):
@@ -226,7 +238,10 @@ def basic_expression(pattern: str) -> re.Pattern[str]:
 
 
 def _translate_element(pattern: str, position: int, before: Sequence[str]) -> tuple[int, str]:
-    """Return the length of the element at `position`, and its translation."""
+    """Return the length of the pattern element at `position`, and that element in Python's syntax.
+
+    `before` contains the elements that are already translated.
+    """
     character, rest = pattern[position], pattern[position + 1 :]
     opening = not before or before[-1] in ("(", "|")
     repeatable = not opening and before[-1] != "^"
@@ -259,7 +274,10 @@ def _translate_in_set(special: re.Match[str]) -> str:
 
 
 def _translate_escape(rest: str, repeatable: bool) -> tuple[int, str]:
-    """Return the length of an escape (a backslash and `rest`), and its translation."""
+    """Return the length of a backslash escape, and the escape in Python's syntax.
+
+    `rest` is the pattern after the backslash. `repeatable` is whether a quantifier may come here.
+    """
     if rest[0] in "+?{" and not repeatable:
         return 2, re.escape(rest[0])
     if rest[0] in "+?":

@@ -1,12 +1,13 @@
-"""The advice for code that was stopped at a limit of its run; see `nodes.runaway`.
+"""Explain why a run was stopped for exceeding a limit on messages, log lines, time or memory.
 
-It travels with the run's check, since another play would take as long, and may end elsewhere.
+`nodes.runaway` enforces the limits. The explanation is attached to the run's check at once, because
+repeating the run would take just as long and might stop at another point.
 """
 
 from ringscope.course.report import Cause, LostPoints
 from ringscope.events import NodeFailed, RunLimit
 
-#: By limit, the id and the title of the defect.
+#: Maps each limit to the id and the title of the defect.
 _DEFECTS: dict[RunLimit | None, tuple[str, str]] = {
     "messages": ("flood", "Messages flood the network"),
     "log": ("log-flood", "Lines flood the log"),
@@ -20,13 +21,13 @@ POINTS_SO_FAR = (
 
 
 def cause_of_stop(stop: NodeFailed) -> Cause:
-    """Return what was seen when a run was stopped, and what that means for its points."""
+    """Return the defect to report for a run that was stopped because it exceeded a limit."""
     (name, title), place = _DEFECTS[stop.limit], f"{stop.file}:{stop.line}" if stop.line else ""
     finding = f"{stop.text} {POINTS_SO_FAR}"
     return Cause(title, finding, kind="stop", place=place, tick=stop.tick, peer=stop.peer, id=name)
 
 
 def explain_stop(stop: NodeFailed) -> LostPoints:
-    """Return the explanation of the check that a stop has failed."""
+    """Return the explanation for a check that failed because the run exceeded a limit."""
     rule, cause = "A run must stay within its limits.", cause_of_stop(stop)
     return LostPoints(rule, "a whole run", f"a stop at tick {stop.tick}", defects=(cause,))

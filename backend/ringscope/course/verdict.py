@@ -1,4 +1,7 @@
-"""What checks come to: the one rule behind every verdict, on a run or on a whole grading."""
+"""Combine checks into a verdict: passed, failed or undecided.
+
+The same rule applies to a single run and to a grading over many seeds.
+"""
 
 from collections.abc import Iterable, Sequence
 from typing import Literal
@@ -6,14 +9,14 @@ from typing import Literal
 from ringscope.course.report import Check, Report
 from ringscope.phrasing import join_words, pluralize, quoted, verb
 
-#: `undecided`: nothing has failed, but a run ended without showing that a property holds.
+#: `undecided` means that nothing failed, but a run ended without showing that a property holds.
 GradingVerdict = Literal["passed", "failed", "undecided"]
-#: By `Check.passed`, the worst first.
+#: Maps `Check.passed` to a verdict, ordered from worst to best.
 _OUTCOMES: dict[bool | None, GradingVerdict] = {False: "failed", None: "undecided", True: "passed"}
 
 
 def all_checks(report: Report) -> list[Check]:
-    """Return the checks with points, then those of properties."""
+    """Return the checks of MP1, of MP2 and of the properties, in that order."""
     return [*report.mp1.checks, *report.mp2.checks, *report.properties]
 
 
@@ -22,18 +25,24 @@ def _deciding(report: Report) -> list[Check]:
 
 
 def verdict_of(reports: Sequence[Report]) -> GradingVerdict:
-    """Return `passed` only if no point is lost and the runs show that their properties hold."""
+    """Return the worst outcome among the checks of all `reports`.
+
+    Checks that a report lists in `unchecked` are ignored.
+    """
     results = {check.passed for report in reports for check in _deciding(report)}
     return worst_outcome(_OUTCOMES[one] for one in results)
 
 
 def worst_outcome(outcomes: Iterable[GradingVerdict]) -> GradingVerdict:
-    """Return the worst of them; without any, nothing is decided."""
+    """Return the worst outcome in the order failed, undecided, passed, or "undecided" if empty."""
     return min(outcomes, key=[*_OUTCOMES.values()].index, default="undecided")
 
 
 def deciding_check(report: Report) -> Check | None:
-    """Return the first check that has failed, else the first undecided one, if there is any."""
+    """Return the first failed check, or else the first undecided one, or None if all passed.
+
+    Checks that the report lists in `unchecked` are ignored.
+    """
     checks = _deciding(report)
     return next((one for wanted in (False, None) for one in checks if one.passed is wanted), None)
 
@@ -44,24 +53,30 @@ def _alike(reports: Sequence[Report]) -> list[Report]:
 
 
 def worst_of(reports: Sequence[Report]) -> Report:
-    """Return the one with the fewest points of those that have the verdict of all."""
+    """Return the report with the worst verdict. Ties go to the report with the fewest points."""
     return min(_alike(reports), key=lambda report: report.mp1.total + report.mp2.total)
 
 
 def never_at_stake(reports: Sequence[Report]) -> list[str]:
-    """Return the invariants that were at stake in none of the reports which judge properties."""
+    """Return the descriptions of the user's invariants that were exercised in none of the reports.
+
+    Reports without property checks are ignored.
+    """
     judged = [one.unchanged for one in reports if one.properties]
     return [claim for some in judged[:1] for claim in some if all(claim in one for one in judged)]
 
 
 def summary_of(reports: Sequence[Report]) -> str:
-    """Return the verdict in words, with the points of the worst seed and the first reason."""
+    """Return the verdict in words, with the worst seed's points and why it did not pass."""
     first = deciding_check(worst_of(reports))
     return headline_of(reports) + (f" {first.title}: {first.reason}" if first else "")
 
 
 def headline_of(reports: Sequence[Report]) -> str:
-    """Return what `summary_of` does, but without the reason of a check that has not passed."""
+    """Return the verdict in words with the worst seed's points, but without a failure's reason.
+
+    If the verdict is "passed", the text also names the properties that were not checked.
+    """
     verdict, alike, worst = verdict_of(reports), _alike(reports), worst_of(reports)
     head = verdict.capitalize()
     if len(reports) > 1:

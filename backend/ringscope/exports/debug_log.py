@@ -1,16 +1,16 @@
-"""dbg.log as the course's program writes it.
+"""Write dbg.log in the same format as the course's program.
 
-The file begins with the line `131` (the sum of the characters of CS425, in hexadecimal).  A record
-is a newline, a blank, the address of a peer, its tick in brackets and a message without a newline,
-so line 2 is empty and the last line has no end.  The first record has no address: the course's
-program begins like this, and its graders rely on it.
+The file begins with the line `131`, the sum of the characters of "CS425" in hexadecimal. Each
+record consists of a newline, a space, a peer's address, the tick in brackets, and a message. So
+line 2 is empty, and the last line has no newline. The first record has no address, because the
+course's program begins that way and its graders rely on it.
 
-A student's C++ writes the lines about members and results itself; derived ones would flatter it.
-Its log ends with its first crash, as the course's program would.  Any log ends where its run is
-stopped at a limit.
+A student's C++ writes the lines about members and results itself. Deriving them from events would
+hide its logging mistakes. Its log ends at its first crash, as it would in the course's program. Any
+log ends when the run is stopped for exceeding a limit.
 
-Deviation: the bytes of an address are printed unsigned.  The original prints signed characters
-where the compiler has them, so peer 128 becomes `-128.0.0.0:0` on most machines.
+There is one difference: we print the bytes of an address as unsigned numbers. The original prints C
+`char` values, so peer 128 becomes `-128.0.0.0:0` on most machines.
 """
 
 from bisect import bisect_left
@@ -41,13 +41,13 @@ from ringscope.events import (
 )
 
 MAGIC = "131"
-#: The peer that logs the time, and its interval in ticks.
+#: The peer that logs the current time, and the number of ticks between those lines.
 TIME_KEEPER = 1
 TIME_LINE_INTERVAL = 500
 
 
 class LogLine(NamedTuple):
-    """A record: its line number in the file (from 1), its tick, and the line as in the file."""
+    """One line of a log, with its line number in the file (from 1), its tick and its full text."""
 
     number: int
     tick: int
@@ -61,26 +61,28 @@ class _Addresses(dict[int, str]):
         return found
 
 
-#: How logs call each peer: the four bytes of its number, lowest first, and port 0.
+#: The address of each peer in logs: the four bytes of its number, lowest first, and port 0.
 ADDRESSES = _Addresses()
 address = ADDRESSES.__getitem__
 
 
 class DebugLog:
-    """The log of a run, in memory or written to an open `file` tick by tick.
+    """An event observer that produces the course's dbg.log.
 
-    store: the scenario has a CRUD test, so each peer also announces its store.
-    members: False leaves out joins and removals, which grow with the square of the peers; the
-    other `lines` keep their numbers.
+    Args:
+        store: Whether the scenario has a CRUD test, in which case each peer also logs "APP MP2".
+        file: If given, the log is written to this file after each tick and not kept in memory.
+        members: If false, joins and removals are left out, because their number grows with the
+            square of the peers. The other lines keep their line numbers.
     """
 
     def __init__(self, store: bool, file: TextIO | None = None, *, members: bool = True) -> None:
         self._store, self._file, self._members = store, file, members
-        self._left_out = Counter[int]()  # by the index of the line that follows them
+        self._left_out = Counter[int]()  # The number of omitted lines before each index.
         self._lines: list[str] = []
-        self._ticks: list[int] = []  # of the lines of all ticks that have ended
+        self._ticks: list[int] = []  # The tick of each line, for finished ticks only.
         self._keeper_lives = self._peers_log = False
-        self._end: int | None = None  # the number of lines that remain after such a crash
+        self._end: int | None = None  # The number of lines to keep after a C++ crash or a stop.
         self._time_line_due: int | None = None
         self.handlers: dict[type, Callable[..., None]] = {
             RunStarted: self._run_started,
@@ -102,7 +104,7 @@ class DebugLog:
 
     @property
     def lines(self) -> list[LogLine]:
-        """All records so far; the first one is line 3 of the file."""
+        """The records that are in memory. The first record is line 3 of the file."""
         unfinished = (_tick(line) for line in self._lines[len(self._ticks) :])
         numbers: Iterator[int] = count(3)
         if self._left_out:
@@ -112,11 +114,11 @@ class DebugLog:
 
     @property
     def has_ended(self) -> bool:
-        """Whether C++ has crashed or the run is stopped, so that no later tick adds a record."""
+        """Whether the log is complete, because a student's C++ crashed or the run hit a limit."""
         return self._end is not None
 
     def count_before(self, tick: int) -> int:
-        """Return the number of records in the ticks before `tick`, which must have ended."""
+        """Return the number of records before `tick`. All earlier ticks must have ended."""
         return bisect_left(self._ticks, tick)
 
     def text(self) -> str:
@@ -188,7 +190,7 @@ class DebugLog:
         self._lines += [
             f" {observer}{middle}{member}{end}"
             for observer, member in zip(observers, members, strict=True)
-            if observer != member  # a peer's own line is written when it starts
+            if observer != member  # A peer's own join is logged when it starts.
         ]
 
     def _operation_started(self, event: OperationStarted) -> None:
@@ -229,7 +231,10 @@ class DebugLog:
             self._lines.clear()
 
     def _keep_time(self, tick: int) -> None:
-        """Write the time as peer 1 logs it, between the membership turns and the store turns."""
+        """Log peer 1's `@@time` line, at most once per tick.
+
+        The course's program writes it between the membership turns and the store turns.
+        """
         if 0 < tick != self._time_line_due:
             self._time_line_due = tick
             if self._keeper_lives:
@@ -237,7 +242,10 @@ class DebugLog:
 
 
 def format_result(peer: int, role: str, event: ReplicaAnswered | OperationEnded, ok: bool) -> str:
-    """Return the record of an answer or an end."""
+    """Return the dbg.log line that reports the success or failure of an operation at `peer`.
+
+    `role` is "server" for a replica's answer, and "coordinator" for the end of the operation.
+    """
     tick, kind = str(event.tick), event.kind
     verdict = "success" if ok else "fail"
     operation = OPERATIONS[kind]

@@ -1,4 +1,4 @@
-"""Export formats of a run, by name."""
+"""The table of formats in which a run can be exported."""
 
 from collections.abc import Callable, Iterator
 from io import BytesIO
@@ -12,10 +12,12 @@ from ringscope.simulation.rerun import Rerun
 
 
 class ExportFormat(NamedTuple):
-    """An export format: default file name, media type, and `write`.
+    """A file format in which a run can be exported.
 
-    write(rerun, span): yields the file in pieces for the ticks in `span`.  Raises
-    `ExportTooLargeError` before the first piece if there would be too many messages.
+    Attributes:
+        file: The default file name.
+        write: Takes a run and a range of ticks, and yields the file's content in chunks. If the
+            export would be too large, it raises `ExportTooLargeError` before the first chunk.
     """
 
     file: str

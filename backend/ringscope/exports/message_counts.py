@@ -1,7 +1,7 @@
-"""msgcount.log as the course's program writes it: messages sent and received by peer and tick.
+"""Write the course's msgcount.log, which counts the messages sent and received per peer and tick.
 
-A block per peer: lines of ten pairs `(sent, received)`, then a line with the totals.  For peer 67
-the course's program prints one tick per line, and graders may expect that.
+Each peer has a block of lines with ten `(sent, received)` pairs each, followed by its totals. For
+peer 67, the course's program prints one tick per line instead, and graders may expect that.
 """
 
 from collections.abc import Callable, Sequence
@@ -22,10 +22,11 @@ Counts = NDArray[np.int64]
 
 
 class MessageCounts:
-    """Counts the messages of one layer; store: of the store, else of the membership protocol.
+    """An event observer that counts the messages of one layer for the course's msgcount.log.
 
-    The course's program has a network for each layer, and both write the same file.  With a CRUD
-    test the store's file is the last, so it replaces the other.
+    It counts the store's messages if `store` is true, and otherwise the membership protocol's. In
+    the course's program, both layers write the same file. With a CRUD test the store writes last,
+    so only its counts remain.
     """
 
     def __init__(self, store: bool) -> None:
@@ -41,7 +42,7 @@ class MessageCounts:
         }
 
     def on_event(self, event: AnyEvent) -> None:
-        """Process `event`."""
+        """Record the message counts, the number of peers or the end of a tick from `event`."""
         handler = self.handlers.get(type(event))
         if handler is not None:
             handler(event)
@@ -61,11 +62,12 @@ class MessageCounts:
     def text(self) -> str:
         """Return the content of msgcount.log for the ticks so far."""
         pairs, totals = cache(_pairs), np.zeros((self._peers, 2), np.int64)
-        lines: list[Sequence[str]] = []  # by line and peer; the last has fewer ticks, or none
+        # Indexed by line and peer. The last line has fewer than ten ticks, and may have none.
+        lines: list[Sequence[str]] = []
         special = np.zeros((self._ticks, 2), np.int64)
         for first in range(0, self._ticks + 1, PAIRS_PER_LINE):
             ticks = range(first, min(first + PAIRS_PER_LINE, self._ticks))
-            if self._sent.keys().isdisjoint(ticks):  # as in most lines about the store
+            if self._sent.keys().isdisjoint(ticks):  # The store is silent in most ticks.
                 lines.append([QUIET_PAIR * len(ticks)] * self._peers)
                 continue
             table = self._table(ticks)
@@ -80,7 +82,7 @@ class MessageCounts:
         return "".join(map(_block, count(1), counts, *totals.T.tolist()))
 
     def _table(self, ticks: range) -> Counts:
-        """Return by peer and tick the messages sent and received; 0 before a peer joined."""
+        """Return the (sent, received) counts by peer and tick, with 0 before a peer joins."""
         table = np.zeros((self._peers, len(ticks), 2), np.int64)
         for place, tick in enumerate(ticks):
             if tick in self._sent:
@@ -95,7 +97,10 @@ def _block(peer: int, counts: str, sent: int, received: int) -> str:
 
 
 def _pairs(counts: bytes) -> str:
-    """Return a line from the bytes of its numbers, by which it is quickly found in a cache."""
+    """Format one line of (sent, received) pairs from the raw bytes of an int64 array.
+
+    The argument is `bytes` because that is a fast key for the caller's cache.
+    """
     numbers = tuple(memoryview(counts).cast("q"))
     return " (%4d, %4d)" * (len(numbers) // 2) % numbers
 

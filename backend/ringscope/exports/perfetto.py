@@ -1,9 +1,11 @@
-"""Traces for Perfetto (https://ui.perfetto.dev) and `chrome://tracing`: the Trace Event Format.
+"""Export a run in the Trace Event Format, for https://ui.perfetto.dev and `chrome://tracing`.
 
-Each peer is a process with a thread per layer of messages, and a tick takes a millisecond.  A turn
-is a slice, and a client operation a longer one at its coordinator.  Arrows (flow events) lead from
-the turn in which a message was sent to the one in which it arrived.  Events of a peer are instants
-there; actions and faults are instants across the whole trace.
+The run maps to the format as follows:
+
+- A peer is a process with one thread per message layer, and a tick lasts one millisecond.
+- A turn is a slice. A client operation is a longer slice at its coordinator.
+- A message is an arrow (flow event) from the turn that sent it to the turn that received it.
+- A peer's events are instants of its process. Actions and faults are global instants.
 """
 
 import json
@@ -34,10 +36,10 @@ from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import ComputedTick, Rerun
 
-#: Microseconds of a tick, and of a turn within it.
+#: The lengths of a tick and of a turn within it, in microseconds.
 TICK, TURN = 1000, 900
-#: Microseconds from the beginning of a turn: messages arrive, events happen, messages are sent; a
-#: loss comes after all arrows have begun, or Perfetto would attach one to it.
+#: Offsets from the start of a turn, in microseconds. A loss must come after all arrows have begun,
+#: or Perfetto would attach an arrow to it.
 RECEIVE, EVENT, SEND, LOSS = 100, 300, 500, 600
 THREADS: dict[Layer, int] = {"membership": 1, "store": 2}
 #: Viewers cannot open files with more messages.
@@ -47,7 +49,10 @@ TraceEvent = dict[str, Any]
 
 
 def trace_json(rerun: Rerun, span: range) -> Iterator[bytes]:
-    """Yield the trace of the ticks in `span`; raises `ExportTooLargeError` if it is too large."""
+    """Yield the Perfetto trace of the ticks in `span`, as chunks of a JSON file.
+
+    Raises `ExportTooLargeError` if the trace is expected to have too many messages.
+    """
     scenario = rerun.scenario
     is_gossip = PROTOCOLS[scenario.membership].kind.is_list
     per_tick = scenario.peers * (scenario.fanout if is_gossip else scenario.peers)
@@ -75,12 +80,13 @@ def _text(events: Iterator[TraceEvent]) -> str:
 
 
 def _json(event: TraceEvent) -> str:
-    text = msgspec.json.encode(event).decode()  # faster than `json`, but escapes only ASCII
+    # msgspec is faster than `json`, but does not escape non-ASCII characters.
+    text = msgspec.json.encode(event).decode()
     return text if text.isascii() else json.dumps(event, separators=(",", ":"))
 
 
 def _names(size: int, first: int = 1) -> Iterator[TraceEvent]:
-    """Yield the names of processes and threads."""
+    """Yield the metadata events that name the processes and threads of peers `first` to `size`."""
     for peer in range(first, size + 1):
         names = (("process_name", 0, f"peer {peer}"), *_threads())
         for what, thread, name in names:
@@ -104,7 +110,7 @@ class _Trace:
         self._arrows = count(1)
 
     def events(self, tick: ComputedTick, shown: bool) -> Iterator[TraceEvent]:
-        """Process `tick`; yield its events if it is shown."""
+        """Process `tick`, and yield its trace events if `shown` is true."""
         messages = self._messages.on_tick(tick)
         operations = list(chain.from_iterable(map(self._operation, tick.events)))
         if not shown:
@@ -121,11 +127,14 @@ class _Trace:
             yield from _instants(event)
 
     def running_operations(self) -> Iterator[TraceEvent]:
-        """Yield the beginnings of operations that have not ended."""
+        """Yield a begin event for each client operation that has not ended."""
         yield from map(_beginning, self._started.values())
 
     def _operation(self, event: AnyEvent) -> Iterator[TraceEvent]:
-        """Yield both ends of an operation when it ends: it may have begun before the trace."""
+        """Yield the begin and end events of an operation when it ends.
+
+        The begin event is held back, because the operation may have begun before the traced ticks.
+        """
         if isinstance(event, OperationStarted):
             self._started[event.transaction] = event
         elif isinstance(event, OperationEnded):
@@ -140,7 +149,10 @@ def _beginning(started: OperationStarted) -> TraceEvent:
 
 
 def _slice(phase: str, tick: int, started: OperationStarted) -> TraceEvent:
-    """Return one end of an operation (an async event, since operations overlap)."""
+    """Return the begin (`phase` "b") or end ("e") event of an operation.
+
+    These are async events, because operations can overlap.
+    """
     name, at = started.asked, tick * TICK + EVENT
     event = _event(phase, name, at, started.coordinator, THREADS["store"], "operation")
     return event | {"id": started.transaction}
@@ -161,7 +173,10 @@ def _turns(tick: int, messages: TickMessages) -> Iterator[TraceEvent]:
 
 
 def _arrow(number: int, message: TracedMessage, tick: int) -> Iterator[TraceEvent]:
-    """Yield both ends of a message that arrived in `tick`; Perfetto needs a number as their id."""
+    """Yield the two flow events that draw an arrow for a message that arrived in `tick`.
+
+    `number` is the arrow's id, because Perfetto needs a numeric one.
+    """
     for phase, at, peer in (
         ("s", message.tick * TICK + SEND, message.source),
         ("f", tick * TICK + RECEIVE, message.target),
@@ -177,7 +192,7 @@ def _loss(message: TracedMessage) -> TraceEvent:
 
 
 def _instants(event: AnyEvent) -> Iterator[TraceEvent]:
-    """Yield instants of peers, and of the whole run."""
+    """Yield the instant trace events for `event`, either for single peers or for the whole run."""
     at = event.tick * TICK + EVENT
     match event:
         case ActionApplied(action=action):

@@ -1,4 +1,4 @@
-"""events.jsonl: the recording of a run, one event per line, `RunStarted` first."""
+"""Write and read events.jsonl, which has one event per line and starts with `RunStarted`."""
 
 from codecs import BOM_UTF16_LE
 from collections.abc import Iterator
@@ -19,7 +19,7 @@ _OMITTED = frozenset({FaultStruck, *FOR_OBSERVERS})
 
 
 class RecordingError(ValueError):
-    """A recording that cannot be read; the message names file and line."""
+    """Raised if a recording cannot be read. The message names the file and usually the line."""
 
 
 class EventRecorder:
@@ -30,16 +30,16 @@ class EventRecorder:
         self._encoder = msgspec.json.Encoder(enc_hook=to_json_value)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Write `event`."""
+        """Write `event` as a line of JSON, unless its type is only for internal observers."""
         if type(event) not in _OMITTED:
             self._file.write(self._encoder.encode(event) + b"\n")
 
 
 def read_recording(path: str | PathLike[str]) -> Iterator[AnyEvent]:
-    """Yield the events of a recording in order.
+    """Yield the events of an events.jsonl file in order.
 
-    Raises `RecordingError` if a line is no event, if it does not begin with `RunStarted`, or if it
-    is cut off within a line.
+    Raises `RecordingError` if the file does not begin with `RunStarted`, contains a line that is
+    not an event, or ends in the middle of a line.
     """
     decoder = msgspec.json.Decoder(AnyEvent, dec_hook=_action)
     number = 0
@@ -69,7 +69,8 @@ def read_recording(path: str | PathLike[str]) -> Iterator[AnyEvent]:
 def _action(_: type, line: str) -> Action:
     try:
         return parse_line(line)
-    except ScenarioError:  # perhaps of a workload, whose code need not be here
+    # The line may be a workload's operation, and the workload's code may not be available.
+    except ScenarioError:
         tick, [verb, *words] = split_tick(line)
         if verb.text in VERBS.keys() - SHARED_VERBS and verb.text.lower() not in OPERATIONS:
             raise

@@ -1,4 +1,4 @@
-"""The folder of a run: the three logs of the course's program, and a complete recording."""
+"""Write a run's output folder: the three logs of the course's program, and a recording."""
 
 from collections.abc import Iterable
 from contextlib import ExitStack, suppress
@@ -26,10 +26,14 @@ def write_run(
 ) -> None:
     """Run `scenario` and write dbg.log, stats.log, msgcount.log and events.jsonl to `folder`.
 
-    Those of an earlier run are replaced.  stats.log is empty, as in the course's program.
-    recorded: whether to write events.jsonl.
-    until: first tick that is not run; None: run to the end.
-    Raises `OSError` if a file cannot be written, or is none of such a run.
+    The files of an earlier run are replaced. stats.log is empty, as in the course's program.
+
+    Args:
+        recorded: Whether to write events.jsonl.
+        until: The tick before which the run stops, or None to run to the end.
+
+    Raises:
+        OSError: If a file cannot be written, or if it exists and was not written by a run.
     """
     folder.mkdir(parents=True, exist_ok=True)
     _check_folder(folder, scenario, seed)
@@ -40,7 +44,7 @@ def write_run(
         files.enter_context(writing_log(folder / "dbg.log"))
         log = files.enter_context(open(folder / "dbg.log", "w", encoding="utf-8", newline="\n"))
         all_observers: list[EventObserver] = [DebugLog(store, log), counts, *observers]
-        # A recording that an earlier run left here would pass for one of this run.
+        # A recording from an earlier run could be mistaken for a recording of this run.
         (folder / "events.jsonl").unlink(missing_ok=True)
         if recorded:
             all_observers.append(
@@ -55,9 +59,10 @@ def write_run(
 
 
 def _check_folder(folder: Path, scenario: Scenario, seed: int) -> None:
-    """Raise `FileExistsError` if a run would replace a file that no run wrote.
+    """Raise `FileExistsError` if the run would overwrite a file that Ringscope did not write.
 
-    Releases before 0.8 kept no digests; their logs equal those of the recorded run, or of this one.
+    Releases before 0.8 stored no digests of their logs. To recognise those logs, we repeat the
+    folder's recorded run, or else the given run, and compare the output.
     """
     check_output(recording := folder / "events.jsonl", "jsonl")
     unknown: dict[str, FileExistsError] = {}

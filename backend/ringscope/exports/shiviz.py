@@ -1,10 +1,11 @@
-"""Logs for ShiViz (https://bestchai.bitbucket.io/shiviz): events with vector clocks.
+"""Export a run as a log with vector clocks for ShiViz (https://bestchai.bitbucket.io/shiviz).
 
-A line is `host clock event`: the peer, its clock as JSON, and a sentence.  The file begins with the
-regular expression that parses its lines, and an empty line, since it has only one execution.
+Each line has the form `host clock event`: the peer, its vector clock as JSON, and a description.
+The file begins with the regular expression that parses these lines. An empty line follows, because
+the file has only one execution.
 
-A peer's own entry in its clock counts its lines from 1.  A line happened before another one exactly
-if no entry of its clock is greater.  Within a tick a peer first receives messages, then changes,
+A peer's own entry in its clock counts its lines from 1. One line happened before another exactly if
+no entry of its clock is greater. Within a tick, a peer first receives, then changes its state, and
 then sends.
 """
 
@@ -22,14 +23,17 @@ from ringscope.simulation.rerun import ComputedTick, Rerun
 
 #: The regular expression in the first line.
 EXPRESSION = r"(?<host>\S+) (?<clock>\{[^}]*\}) (?<event>.*)"
-#: Each line has a clock with all peers, so larger clusters would make the diagram useless.
+#: The maximum number of peers. Each line has a clock with all peers, so more would be unreadable.
 MAX_PEERS = 100
 
 VectorClock = dict[int, int]
 
 
 def shiviz_log(rerun: Rerun, span: range) -> Iterator[bytes]:
-    """Yield the log of the ticks in `span`; raises `ExportTooLargeError` for large clusters."""
+    """Yield the ShiViz log of the ticks in `span`, in chunks.
+
+    Raises `ExportTooLargeError` if the scenario has more than `MAX_PEERS` peers.
+    """
     peers = rerun.scenario.peers
     if peers > MAX_PEERS:
         raise ExportTooLargeError(
@@ -43,7 +47,7 @@ def shiviz_log(rerun: Rerun, span: range) -> Iterator[bytes]:
 
 
 class VectorClocks:
-    """The clock of each peer, and those in messages in flight."""
+    """Maintains the vector clock of each peer, and the clocks carried by messages in flight."""
 
     def __init__(self) -> None:
         self._messages = MessageTracker()
@@ -51,7 +55,7 @@ class VectorClocks:
         self._carried: dict[EventPosition, VectorClock] = {}
 
     def lines(self, tick: ComputedTick) -> Iterator[str]:
-        """Yield the lines of `tick`."""
+        """Advance the clocks through `tick`, and yield a ShiViz log line for each event in it."""
         sent, received, undelivered = self._messages.on_tick(tick)
         yield from (self._receive(tick.number, one) for one in received if one.tick < tick.number)
         for event in tick.events:

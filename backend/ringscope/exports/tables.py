@@ -12,28 +12,31 @@ from ringscope.history.operations import OperationTracker, OperationView
 from ringscope.history.run_history import HistoryBuilder
 from ringscope.simulation.rerun import Rerun
 
-#: First characters with which a spreadsheet takes a cell for a formula.
+#: A spreadsheet treats a cell as a formula if it starts with one of these characters.
 _FORMULA = ("=", "+", "-", "@", "\t", "\r")
 
 TableRow: TypeAlias = tuple[object, ...]
 
 
 class RunTable(NamedTuple):
-    """A table: names of its columns, and `rows(rerun, span)`, which yields rows in batches."""
+    """The definition of a table about a run.
+
+    `rows` takes a run and a range of ticks, and yields the table's rows in batches.
+    """
 
     columns: tuple[str, ...]
     rows: Callable[[Rerun, range], Iterator[list[TableRow]]]
 
     def csv(self, rerun: Rerun, span: range) -> Iterator[bytes]:
-        """Yield the table as CSV (RFC 4180)."""
+        """Yield the table for the ticks in `span` as chunks of CSV (RFC 4180), with a header."""
         yield _lines([self.columns])
         yield from map(_lines, self.rows(rerun, span))
 
 
 def _messages(rerun: Rerun, span: range) -> Iterator[list[TableRow]]:
-    """Yield all messages sent in `span`, in the order in which they arrive or are lost.
+    """Yield batches of rows for the messages sent in `span`, ordered by arrival or loss.
 
-    Messages that are still in flight come last.
+    Messages that are still in flight at the end come last.
     """
 
     def in_span(event: MessagesSent) -> Iterable[int]:
@@ -61,7 +64,7 @@ def _messages(rerun: Rerun, span: range) -> Iterator[list[TableRow]]:
 
 
 def _operations(rerun: Rerun, span: range) -> Iterator[list[TableRow]]:
-    """Yield the client operations that end in `span`, then those that are still running."""
+    """Yield batches of rows for the operations that end in `span`, then for those still running."""
     tracker = OperationTracker()
     for tick in rerun.ticks(span.stop):
         ended = []
@@ -88,7 +91,7 @@ def _operation(operation: OperationView) -> TableRow:
 
 
 def _series(rerun: Rerun, span: range) -> Iterator[list[TableRow]]:
-    """Yield a row of counts for each tick in `span`; for their meaning see `Series`."""
+    """Yield a row of counts for each tick in `span`. `Series` describes the columns."""
     builder = HistoryBuilder(rerun.scenario.placement)
     for tick in rerun.ticks(span.stop):
         for event in tick.events:
@@ -128,9 +131,9 @@ def _line(row: TableRow) -> str:
 
 
 def _cell(value: object) -> object:
-    """Return a cell that a spreadsheet does not take for a formula; None gives an empty one.
+    """Convert `value` to a CSV cell, escaping text that a spreadsheet would treat as a formula.
 
-    Several numbers are separated by spaces; several texts become a CSV line within the cell.
+    A tuple of numbers is joined by spaces, and a tuple of texts becomes a CSV line within the cell.
     """
     if isinstance(value, tuple):
         numbers = all(isinstance(one, int) for one in value)

@@ -1,4 +1,4 @@
-"""What the exports for other trace viewers share: texts of events, and their error."""
+"""Code shared by the Perfetto and ShiViz exports: event descriptions and the size error."""
 
 from collections.abc import Iterator
 
@@ -36,7 +36,10 @@ _FACTS: dict[type, str] = {
 
 
 def peer_facts(event: AnyEvent) -> Iterator[tuple[int, str]]:
-    """Yield the peers that `event` happened at, each with a clause about it; messages have none."""
+    """Yield a (peer, description) pair for each peer at which `event` happened.
+
+    An example is `(3, "suspects peer 5")`. Events about messages yield nothing.
+    """
     match event:
         case PeerStarted(peer=peer):
             yield peer, "starts"

@@ -1,4 +1,8 @@
-"""Faults: each is one class, from which its line, form, manual and explanations follow.
+"""Faults that can be injected into a run, such as crashes, message loss and partitions.
 
-`network` and `peers` define them, `registry` lists them, `fault` has their base classes.
+Each kind of fault is one class. Its syntax in a scenario, its form in the dashboard, its entry in
+the manual and its wording in explanations are all derived from that class.
+
+Start with `fault`, which has the base classes. `peers`, `network`, `messages` and `steps` define
+the faults, and `registry` lists them and parses their lines.
 """

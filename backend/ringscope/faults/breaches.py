@@ -1,4 +1,8 @@
-"""Which `Assumptions` a lasting fault leaves; that follows from its `Effect`."""
+"""Determine which of a node's `Assumptions` a lasting fault violates.
+
+For example, a node may assume that no message is lost or more than 3 ticks late. For a network
+fault, the answer is derived from its `Effect`.
+"""
 
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import product
@@ -11,17 +15,21 @@ from ringscope.faults.fault import Fault, NetworkFault, Peers, SpeedFault
 from ringscope.faults.peers import Skew
 from ringscope.nodes.assumptions import Assumptions
 
-#: Enough for every shape of partition; only the kind of an effect is read.
+#: Four peers are enough for every shape of partition. Their numbers do not matter, because we only
+#: look at what an effect does and not at whom it hits.
 _SOME_PEERS = Peers(np.arange(1, 5), np.arange(1, 5))
 
 
 def effect_of(fault: Fault) -> Effect:
-    """Return what a fault does to messages; nothing if it is no fault of the network."""
+    """Return what `fault` does to messages, or an empty `Effect` if it is not a network fault."""
     return fault.effect(_SOME_PEERS) if isinstance(fault, NetworkFault) else Effect()
 
 
 def lateness(fault: Fault) -> float:
-    """Return the most ticks for which a fault holds up a message or a peer."""
+    """Return the maximum number of ticks by which `fault` delays a message or a peer's turn.
+
+    The result is infinite for a pause or a clogged link that has no end tick.
+    """
     effect, until = effect_of(fault), vars(fault).get("until")
     if isinstance(fault, SpeedFault) and fault.pace:
         return fault.pace - 1
@@ -31,7 +39,10 @@ def lateness(fault: Fault) -> float:
 
 
 def total_lateness(fault: Fault, others: Iterable[Fault]) -> float:
-    """Return the most ticks by which a message is late under `fault` and `others` together."""
+    """Return the maximum delay in ticks of a message that `fault` delays.
+
+    The delays of those faults in `others` that affect the same message are added.
+    """
     faults = [one for one in (fault, *others) if lateness(one)]
     if len(faults) < 2 or not lateness(fault):
         return lateness(fault)
@@ -57,13 +68,19 @@ def _meets(fault: Fault, kind: str, source: int, target: int) -> bool:
 
 
 def is_steady_delay(fault: Fault) -> bool:
-    """Return whether it delays all messages of its links alike; they overtake only when it ends."""
+    """Return whether `fault` delays all messages on its links by the same number of ticks.
+
+    Such a delay keeps messages in order. They can overtake each other only when it ends.
+    """
     effect = effect_of(fault)
     return 0 < effect.late[0] == effect.late[1] and not effect.kind and effect.probability == 1
 
 
 def breached_by(fault: Fault, assumed: Assumptions, others: Sequence[Fault] = ()) -> Iterator[str]:
-    """Yield the assumptions that a lasting fault leaves when it begins, beside these `others`."""
+    """Yield the names of the assumptions that `fault` violates when it begins, such as "loss".
+
+    `others` are the faults whose delays may add to the delay of `fault`.
+    """
     effect = effect_of(fault)
     if not effect.probability:
         return
@@ -81,8 +98,9 @@ def breached_by(fault: Fault, assumed: Assumptions, others: Sequence[Fault] = ()
 
 
 def still_delaying(faults: Iterable[tuple[Fault, int | None]], now: int) -> list[Fault]:
-    """Return those of these faults, each with its end, whose late messages may be under way.
+    """Return the faults that are active at tick `now`, or whose delayed messages may be in flight.
 
-    A fault that begins in the tick of their arrival can hold them up again.
+    Each fault is given with its end tick, or with None if it has not ended. The tick in which its
+    last message arrives still counts, because a new fault can then delay that message again.
     """
     return [one for one, end in faults if end is None or now <= end + effect_of(one).late[1]]

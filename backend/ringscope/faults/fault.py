@@ -1,6 +1,6 @@
-"""Base classes of faults, and what a fault can see and do.
+"""Base classes of faults, and the interface through which a fault changes the cluster.
 
-A new fault is one class and one line in `registry`.
+To add a fault, write one subclass and register it in `registry`.
 """
 
 from collections.abc import Callable, Hashable, Sequence
@@ -16,38 +16,44 @@ from ringscope.faults.validation import TimelineValidator
 
 
 class FaultControl(Protocol):
-    """Begins and ends lasting faults."""
+    """The interface for beginning and ending faults that last for some time."""
 
     def begin(self, fault: "LastingFault") -> str | None:
-        """Begin a fault and end those that it replaces; return why it cannot begin, else None."""
+        """Begin `fault`, and end the active faults that it replaces.
+
+        Returns None on success, or a sentence that explains why the fault cannot begin.
+        """
 
     def end(self, which: "Callable[[LastingFault], bool]") -> bool:
-        """End the faults that `which` selects; return whether there were any."""
+        """End the active faults that match the predicate, and return whether there were any."""
 
     def schedule_restart(self, peer: int, tick: int) -> None:
-        """Restart a crashed peer at `tick`, unless everything is healed before."""
+        """Restart a crashed peer at `tick`, unless `heal` is called before then."""
 
     def heal(self) -> None:
-        """End them all; crashed peers stay down."""
+        """End all active faults. Crashed peers stay down."""
 
 
 class FaultContext(Protocol):
-    """The cluster as a fault sees it and may change it.  Peers are numbered from 1."""
+    """The interface through which a fault reads and changes the cluster.
+
+    Peers are numbered from 1 to `size`.
+    """
 
     tick: int
     size: int
 
     @property
     def active_faults(self) -> FaultControl:
-        """The faults that last."""
+        """The object that manages the cluster's lasting faults."""
 
     @property
     def message_kinds(self) -> Sequence[str] | None:
-        """The kinds of messages that its peers have; None: any."""
+        """The kinds of messages that the peers can send, or None if any kind is possible."""
 
     @property
     def has_steps(self) -> bool:
-        """Whether its peers can crash within a step."""
+        """Whether the peers can be crashed in the middle of a handler."""
 
     def live_members(self) -> list[int]:
         """Return the peers that are up and in the group."""
@@ -56,28 +62,37 @@ class FaultContext(Protocol):
         """Return the state of a peer: `member`, `joining`, `failed` and so on."""
 
     def replicas(self, key: str) -> Sequence[int]:
-        """Return the live members that a key belongs to, the primary first."""
+        """Return the live members that are responsible for `key`, with the primary first."""
 
     def randbelow(self, bound: int) -> int:
-        """Return a random number below `bound` from the stream of the faults."""
+        """Return a random number from 0 to `bound` - 1, from the random stream for faults."""
 
     def fail(self, peer: int, group_failure: bool = False) -> None:
-        """Crash a peer."""
+        """Crash `peer`.
+
+        Set `group_failure` if half of the group crashes together. The course's log uses a slightly
+        different line for such a crash.
+        """
 
     def start_or_join(self, peer: int, keep: bool = False) -> str | None:
-        """Start a peer that is down, or add the next new one; return why it cannot start, else
-        None.
+        """Start a peer that is down, or add a new peer with the next free number.
+
+        If `keep` is true, the peer keeps its stored data. Returns None on success, or a sentence
+        that explains why the peer cannot start.
         """
 
     def leave(self, peer: int) -> None:
         """Make a member leave: it says goodbye, hands over its keys, and stops."""
 
     def forget(self, peer: int) -> str | None:
-        """Go on without a crashed peer; return why that cannot be done, else None."""
+        """Make the store stop waiting for a crashed peer.
+
+        Returns None on success, or a sentence that explains why this is not possible.
+        """
 
 
 def not_running_reason(cluster: FaultContext, peer: int) -> str | None:
-    """Return why `peer` is not running, in one sentence; None: it is."""
+    """Return a sentence that explains why `peer` is not running, or None if it is running."""
     if not 1 <= peer <= cluster.size:
         return f"There is no peer {peer}; peers are numbered from 1 to {cluster.size}."
     state = cluster.state_of(peer)
@@ -91,7 +106,15 @@ def _keywords(line: str) -> set[str]:
 
 
 class FaultVariant(NamedTuple):
-    """Another entry in the palette for the same verb, with an example `line` of its own."""
+    """An additional entry in the dashboard's fault palette for the same fault class.
+
+    For example, "Jitter" (`DELAY 1-4`) is a variant of "Delay".
+
+    Attributes:
+        line: An example of the scenario line, without its tick.
+        demo: The name of the shipped scenario that demonstrates the variant.
+        paragraph: The description for the palette and the manual.
+    """
 
     title: str
     line: str
@@ -100,15 +123,21 @@ class FaultVariant(NamedTuple):
 
 
 class Fault(Action):
-    """An injected fault.  Its docstring is its entry in the manual.
+    """Base class of all faults. The docstring of each registered subclass is shown to users.
 
-    title: its name in the palette; demo: the shipped scenario that shows it.
-    ended_by: the line that ends it early.
-    deed: what a person did by injecting it, after "You" and before its `peer`, if it has one and
-    does not name it, with its fields in braces; empty: the line is quoted instead.
-    undone: its deed to a peer after "Had you not", if the verb takes another form there.
-    offer: the label of a button that injects it, with its fields in braces; empty: its line.
-    on: whether it affects peers or the network; does: kind of its effect.
+    The texts `ended_by`, `deed` and `offer` may contain field names in braces, such as `{peer}`.
+
+    Attributes:
+        title: The name in the dashboard's fault palette.
+        demo: The name of the shipped scenario that demonstrates the fault.
+        ended_by: The scenario line that ends the fault early, such as "RESTART {peer}".
+        deed: The words that follow "You" in an explanation, such as "crashed". If the fault has a
+            `peer` that the text does not name, the peer is appended. If the text is empty, the
+            fault's line is quoted instead.
+        undone: The form of `deed` after "Had you not", if it differs, such as "given up".
+        offer: The label of a button that injects the fault. If empty, the fault's line is used.
+        on: Whether the fault affects peers or the network.
+        does: The kind of effect, such as "crashes" or "slows".
     """
 
     title: ClassVar[str]
@@ -127,30 +156,39 @@ class Fault(Action):
 
     @classmethod
     def usage(cls) -> tuple[str, ...]:
-        """Return examples of the line, those of its variants, too."""
+        """Return example scenario lines for this fault class and its variants."""
         first, *last = super().usage()
         return tuple(dict.fromkeys((first, *(one.line for one in cls.variants), *last)))
 
     @property
     def name(self) -> str:
-        """Its title, or that of the variant that is written with the same keywords."""
+        """The display name: the title of the variant with the same keywords, or else `title`."""
         own = _keywords(self.text)
         titles = (self.usage()[0], self.title), *((one.line, one.title) for one in self.variants)
         return next((title for line, title in titles if _keywords(line) == own), self.title)
 
     def apply(self, cluster: FaultContext) -> str | None:
-        """Apply it now; return why that is impossible in one sentence, else None."""
+        """Apply the fault to `cluster`.
+
+        Returns None on success, or a sentence that explains why the fault cannot be applied.
+        """
         raise NotImplementedError
 
     def validate(self, timeline: TimelineValidator) -> None:
-        """Check it against the lines before, and record what it changes; raises `ScenarioError`."""
+        """Check the fault against the earlier scenario lines, and record it in `timeline`.
+
+        Raises `ScenarioError` if the fault contradicts those lines.
+        """
 
 
 class LastingFault(Fault):
-    """A fault that is active until tick `until`, or until it is healed.
+    """A fault that stays active until its `until` tick, or until another action ends it.
 
-    says: what it does while it is active; ended: the sentence for its end.
-    may_miss: it has no effect until a `FaultStruck` says so.
+    Attributes:
+        says: The template of a clause that describes the active fault to users.
+        ended: The template of the sentence that is shown when the fault ends.
+        may_miss: Whether the fault may never take effect, for example because no message matches.
+            Such a fault has no effect until a `FaultStruck` event is emitted.
     """
 
     ended_by = "HEAL"
@@ -160,26 +198,26 @@ class LastingFault(Fault):
 
     @property
     def end_tick(self) -> int | None:
-        """First tick in which it is over; None: it is ended by a line or lasts to the end."""
+        """The first tick in which the fault is no longer active, or None if it has no UNTIL."""
         until: int | None = vars(self).get("until")
         return until
 
     @property
     def label(self) -> str:
-        """Its amount in as few characters as possible, such as `30 %`; may be empty."""
+        """A very short text for the strength of the fault, such as `30 %`. It may be empty."""
         signs = (field.kind.short_label(vars(self)[field.name]) for field in self.parameters())
         return next(filter(None, signs), "")
 
     @property
     def random_stream(self) -> str | None:
-        """The random stream that it draws from; None: one of its own."""
+        """The name of the random stream that the fault uses, or None for a private stream."""
         return None
 
     def apply(self, cluster: FaultContext) -> str | None:
         return cluster.active_faults.begin(self)
 
     def rejection_reason(self, cluster: FaultContext) -> str | None:
-        """Return why it cannot begin now, in one sentence; None: it can."""
+        """Return a sentence that explains why the fault cannot begin now, or None if it can."""
         unknown = next((peer for peer in self.peers if not 1 <= peer <= cluster.size), None)
         return None if unknown is None else not_running_reason(cluster, unknown)
 
@@ -190,21 +228,21 @@ class LastingFault(Fault):
 
     @property
     def exclusion_key(self) -> Hashable:
-        """Only one fault with the same key can be active; None: no limit."""
+        """A key shared by faults that cannot be active together, or None if there is no limit."""
         return None
 
     def replaces(self, other: Action) -> bool:
-        """Return whether `other`, an active fault, ends when this one begins."""
+        """Return whether beginning this fault ends the active fault `other`."""
         return self.exclusion_key is not None and self.exclusion_key == getattr(
             other, "exclusion_key", None
         )
 
     def on_tick(self, cluster: FaultContext, key: int) -> None:
-        """Run its part of this tick; `key`: of its random stream."""
+        """Do the fault's work for the current tick. `key` identifies the fault's random stream."""
 
 
 class SpeedFault(LastingFault):
-    """A fault that keeps a peer from taking turns; a peer has one pace at a time."""
+    """A fault that pauses or slows a peer. Only one such fault can be active per peer."""
 
     peer: Peer
 
@@ -212,7 +250,7 @@ class SpeedFault(LastingFault):
 
     @property
     def pace(self) -> int:
-        """Ticks between two turns; 0: it takes none."""
+        """The number of ticks from one turn of the peer to the next, or 0 if it is paused."""
         return 0
 
     def is_resting(self, now: int) -> bool:
@@ -232,27 +270,30 @@ class SpeedFault(LastingFault):
 
 
 class Peers(NamedTuple):
-    """The peers of a cluster by number, and the live members among them when a fault began."""
+    """The numbers of all peers (`every`), and of the live members when a fault began (`live`)."""
 
     every: Column
     live: Column
 
 
 class NetworkFault(LastingFault):
-    """A fault that affects messages, as `effect` defines."""
+    """A fault that affects messages. Subclasses describe how by implementing `effect`."""
 
     on, may_miss = "network", True
 
     def effect(self, peers: Peers) -> Effect:
-        """Return its effect among these peers."""
+        """Return what the fault does to messages in a cluster with the given peers."""
         raise NotImplementedError
 
     def can_explain(
         self, fate: int, source: int, target: int, tick: int, live: Sequence[int]
     ) -> bool:
-        """Return whether it can be the reason for the `fate` of a message sent in `tick`.
+        """Return whether this fault could have caused the delivery outcome of a message.
 
-        live: the live members when it began.
+        Args:
+            fate: The delivery outcome, such as `LOST`, `CUT` or `HELD`.
+            tick: The tick in which `source` sent the message to `target`.
+            live: The live members at the time when the fault began.
         """
         peers = np.arange(1, max(source, target, *live) + 1)
         effect = self.effect(Peers(peers, np.array(live)))

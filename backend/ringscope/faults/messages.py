@@ -1,4 +1,4 @@
-"""Faults of messages: those of one kind, or a single one, are lost, late or duplicated."""
+"""Faults that lose, delay or duplicate a single message, or all messages of one kind."""
 
 from collections.abc import Sequence
 from typing import Annotated
@@ -24,7 +24,10 @@ After = Annotated[Lateness, "The copy arrives so many ticks after the original."
 
 
 def unknown_kind(kind: str, kinds: Sequence[str] | None) -> str | None:
-    """Return a clause that says that `kind` is none of `kinds`; None: it is, or any may be."""
+    """Return an error text if `kind` is not one of the message kinds in `kinds`, else None.
+
+    If `kinds` is None, every kind is accepted.
+    """
     if kinds is None or kind in kinds:
         return None
     close = suggest(kind, kinds)
@@ -41,7 +44,8 @@ class MessageFault(NetworkFault):
 
     @property
     def random_stream(self) -> str:
-        return f"{self.verb()} {self.message} {self.tick}"  # narrower or shorter, it draws the same
+        # The name omits the links and the end tick, so changing those keeps the same random draws.
+        return f"{self.verb()} {self.message} {self.tick}"
 
     def rejection_reason(self, cluster: FaultContext) -> str | None:
         if problem := unknown_kind(self.message, cluster.message_kinds):
@@ -54,7 +58,7 @@ class MessageFault(NetworkFault):
         super().validate(timeline)
 
     def _affect(self, effect: Effect) -> Effect:
-        """Return `effect` for the messages that the line selects."""
+        """Return `effect` restricted to this fault's message kind, links, chance and number."""
         own = vars(self)
         return effect._replace(
             kind=self.message,
@@ -178,7 +182,11 @@ class DuplicateMessages(MessageFault):
 def faults_of_one(
     tick: int, kind: str, source: int, target: int, number: int, late: int = 10
 ) -> tuple[DropMessage, DelayMessage, DuplicateMessage]:
-    """Return faults that lose, delay and duplicate message `number` of a tick, kind and link."""
+    """Return three faults that lose, delay and duplicate one particular message.
+
+    It is the `number`-th message of this kind from `source` to `target`, counted from `tick` on and
+    starting at 1. The delayed message and the duplicate arrive `late` ticks later than usual.
+    """
     link = LinkSet((source,), (target,))
     return (
         DropMessage(tick, kind, number, link),

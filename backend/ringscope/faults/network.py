@@ -92,9 +92,9 @@ class Cut(NetworkFault):
 
 
 class Split(NetworkFault):
-    """A partition of any shape; only one can be active.
+    """Base class of all network partitions. Only one partition can be active at a time.
 
-    fewest: least number of live members that it needs.
+    `fewest` is the minimum number of live members that this shape of partition needs.
     """
 
     fewest: ClassVar[int] = 0
@@ -127,7 +127,7 @@ class Partition(Split):
     says = "the network is split: {groups}"
 
     def effect(self, peers: Peers) -> Effect:
-        places = np.full(len(peers.every), len(self.groups))  # those that are not named
+        places = np.full(len(peers.every), len(self.groups))  # Unnamed peers form one group.
         for number, group in enumerate(self.groups):
             places[np.isin(peers.every, group)] = number
         return Effect(fate=CUT, places=places)
@@ -323,7 +323,7 @@ class Heal(Fault):
 
 
 class HealOnly(Fault):
-    """Ends the active faults of the class `heals`, and no others."""
+    """Base class of actions that end only the active faults that are instances of `heals`."""
 
     heals: ClassVar[type[NetworkFault]]
 
@@ -357,7 +357,11 @@ class HealDrop(HealOnly):
 
 
 def healing_alone(fault: Action, active: Sequence[Action]) -> str | None:
-    """Return the line that ends `fault` and none of the other `active` ones, if HEAL does not."""
+    """Return a command, such as "HEAL DROP", that ends `fault` but no other `active` fault.
+
+    Returns None if there is no such command, or if `fault` is the only active fault, in which case
+    a plain HEAL is enough.
+    """
     for healer in HealOnly.__subclasses__():
         if len(active) > 1 and [one for one in active if isinstance(one, healer.heals)] == [fault]:
             return healer.verb()

@@ -1,4 +1,4 @@
-"""The palette: descriptions of all faults for the page's forms, for editors and for the manual."""
+"""Build the fault palette: a description of every fault for the dashboard, editors and manual."""
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
@@ -14,18 +14,24 @@ from ringscope.emulnet.effect import FaultImpact
 from ringscope.faults.fault import Fault, FaultVariant, NetworkFault, Peers
 from ringscope.faults.registry import VERBS, all_faults, parse_action, usage
 
-#: By title: the names of forms that were released with another title.
+#: A form's name is normally derived from its title. These forms were released under other titles,
+#: and keep their original names.
 _NAMES = {"Restart": "restart-memory-kept", "Restart without disk": "restart-memory-lost"}
 
 
 class FaultForm(msgspec.Struct, frozen=True):
-    """The form of a fault.  Its line is `words`, its `fields`, then `last_words`.
+    """The input form for one kind of fault.
 
-    on: `peers` or `network`; paragraph: what it does, what it stands for, what to watch.
-    demo: the shipped scenario that shows it.
-    ends: the line that ends it early, with `{peer}` for the value of that field; may be empty.
-    does: kind of its effect, which decides how it is drawn.
-    summary: the paragraph without what to watch, which is about our store.
+    The scenario line consists of `words`, then the values of `fields`, then `last_words`.
+
+    Attributes:
+        on: Whether the fault affects peers or the network.
+        paragraph: What the fault does, which real failure it models, and what to watch for.
+        demo: The name of the shipped scenario that demonstrates the fault.
+        does: The kind of effect, which determines how the fault is drawn.
+        ends: The line that ends the fault early, or an empty string. `{peer}` in it stands for the
+            value of the field `peer`.
+        summary: `paragraph` without what to watch for, which applies only to the built-in store.
     """
 
     name: str
@@ -41,9 +47,10 @@ class FaultForm(msgspec.Struct, frozen=True):
     summary: str = ""
 
     def line(self, entries: Mapping[str, str] | None = None) -> str:
-        """Return the line, without its tick, with these values of the fields; None: the examples.
+        """Return the scenario line for the filled-in form, without its tick.
 
-        A field without an entry is left out.
+        `entries` maps field names to values, and a field without a value is left out. If `entries`
+        is None, each field's example is used.
         """
         if entries is None:
             entries = {field.name: field.example for field in self.fields}
@@ -100,15 +107,14 @@ def _does(line: Fault) -> FaultImpact:
 
 
 def _text(action: type[Action]) -> str:
-    """Return the paragraph that describes a class, in one line."""
     return " ".join((getdoc(action) or "").split())
 
 
-# --- words of a `.conf` ---------------------------------------------------------------------------
+# --- Words of a `.conf` -------------------------------------------------------------------------
 
 
 class ConfWord(msgspec.Struct, frozen=True):
-    """A key or a verb of a `.conf`, to be completed and explained."""
+    """A setting, verb or keyword of a scenario file, for completion and help in an editor."""
 
     word: str
     kind: Literal["key", "verb", "keyword"]
@@ -117,7 +123,7 @@ class ConfWord(msgspec.Struct, frozen=True):
 
 
 def timeline_words() -> list[ConfWord]:
-    """Return every verb and keyword of a timeline, explained."""
+    """Return the verbs and keywords of a scenario's `AT` lines, with examples and meanings."""
     verbs: dict[str, ConfWord] = {}
     at = "Something happens at this tick, before any peer takes its turn."
     keywords = {"AT": ConfWord("AT", "keyword", "AT 120 FAIL 3", at)}

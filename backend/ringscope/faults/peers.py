@@ -30,10 +30,10 @@ from ringscope.randomness import draw_below
 
 
 class Crash(Fault):
-    """A crash; each subclass chooses its `victims` among the live members."""
+    """Base class of crashes that name no peer. Subclasses choose the peers in `victims`."""
 
     def victims(self, live: Sequence[int], cluster: FaultContext) -> Sequence[int]:
-        """Return the peers that crash."""
+        """Return the peers to crash, chosen from the `live` members."""
         raise NotImplementedError
 
     def apply(self, cluster: FaultContext) -> str | None:
@@ -79,9 +79,10 @@ class Kill(Fail):
 
 
 def cuts_power(action: Action) -> bool:
-    """Return whether `action` crashes peers together with their machines.
+    """Return whether `action` crashes a peer's whole machine, and not only its process.
 
-    Only classes crash within a step, and their peers cannot tell which kind of crash that is.
+    A `StepCrash` does not count. It applies only to nodes that are Python classes, and for those
+    the two kinds of crash look the same.
     """
     is_crash = isinstance(action, Fault) and action.on == "peers" and action.does == "crashes"
     return is_crash and not isinstance(action, Kill | StepCrash)
@@ -347,7 +348,10 @@ class Churn(LastingFault):
         return f"crash every {self.every}"
 
     def on_tick(self, cluster: FaultContext, key: int) -> None:
-        """Crash a live member if it is time, but never the last one."""
+        """Crash a random live member once per interval, and schedule its restart.
+
+        The last live member is never crashed.
+        """
         if (cluster.tick - self.tick) % self.every:
             return
         live = cluster.live_members()

@@ -1,8 +1,8 @@
-r"""All verbs of the timeline, and the way from `AT <tick> VERB ...` to an action.
+r"""The table of all timeline verbs, and the parser that turns `AT <tick> VERB ...` into an action.
 
-`.conf` files, REST and the page's buttons all use it, so a line has one meaning everywhere.  Verbs
-and keywords are case-insensitive.  A key or value with blanks, `"`, `\` or `#`, or equal to VIA,
-needs double quotes.
+Scenario files, the REST API and the dashboard's buttons all use this parser, so a line means the
+same everywhere. Verbs and keywords are case-insensitive. A key or value needs double quotes if it
+contains spaces, `"`, `\` or `#`, or if it is the word VIA.
 """
 
 import re
@@ -21,9 +21,9 @@ from ringscope.phrasing import join_words
 if TYPE_CHECKING:
     from ringscope.workloads.declared import DeclaredWorkload
 
-#: By the words that a line begins with.
+#: The action classes by verb. A verb can have several words, such as `FAIL HALF`.
 VERBS: dict[str, type[Action]] = {}
-#: What actions are called elsewhere.
+#: Maps words that other tools use to the verbs that we suggest instead.
 _SYNONYMS = {
     word: verb
     for verb, words in {
@@ -48,16 +48,17 @@ _SYNONYMS = {
     }.items()
     for word in words.split()
 }
-#: More peers than any cluster has, for lines that were valid when they took effect.
+#: A peer count larger than any cluster. It lifts the limit on peer numbers when we parse a line
+#: that was already accepted once.
 ANY_PEER = 1 << 20
 
 
 def register(action: type[Action]) -> None:
-    """Add the class of an action to the verbs; a fault also gets its form and manual entry."""
+    """Add an action class to `VERBS`. A fault then also appears in the palette and the manual."""
     VERBS[action.verb()] = action
 
 
-# The order is that of the palette.
+# The dashboard's fault palette lists the faults in this order.
 register(peers.Fail)
 register(peers.FailRandom)
 register(peers.FailHalf)
@@ -107,7 +108,10 @@ def all_faults() -> list[type[Fault]]:
 
 
 def validate(timeline: TimelineValidator, action: Action, line: int) -> None:
-    """Check the next action, which is on `line`, against those before; raises `ScenarioError`."""
+    """Check that `action` does not contradict the earlier actions, and add it to `timeline`.
+
+    `line` is the action's line number in the scenario. Raises `ScenarioError` on a contradiction.
+    """
     if isinstance(action, Fault):
         timeline.accept(action, line, action.validate)
     elif isinstance(action, ClientOperation) and action.via is not None:
@@ -116,7 +120,7 @@ def validate(timeline: TimelineValidator, action: Action, line: int) -> None:
 
 
 def split_tick(line: str) -> tuple[int, list[Token]]:
-    """Return the tick of `AT <tick> ...`, and the other words."""
+    """Split a line `AT <tick> ...` into the tick and the remaining tokens."""
     words = tokenize(line)
     if not words or not words[0].is_keyword("AT"):
         raise ScenarioError(f"expected AT <tick> VERB ..., found {line[:80]!r}; see AT 120 FAIL 3")
@@ -134,7 +138,11 @@ def parse_line(
     ticks: int | None = None,
     workload: "DeclaredWorkload | None" = None,
 ) -> Action:
-    """Return the action of `AT <tick> VERB ...` in the plain spelling; see `parse_action`."""
+    """Parse a full line such as `AT 120 FAIL 3` into an action.
+
+    Unlike `parse_action`, this accepts only the canonical spelling. The other arguments are the
+    same.
+    """
     tick, words = split_tick(line)
     return parse_tokens(words, tick, peers, ticks, workload)
 
@@ -146,11 +154,16 @@ def parse_action(
     ticks: int | None = None,
     workload: "DeclaredWorkload | None" = None,
 ) -> Action:
-    """Return the action of `line`, a timeline line as it is typed, without `AT <tick>`.
+    """Parse a line that a user typed, such as `fail peer 3`, into an action at `tick`.
 
-    peers: highest number of a peer so far; JOIN may also name the next one.
-    ticks: length of the run, None: any.
-    workload: its operations take the place of the store's.  Raises `ScenarioError`.
+    Args:
+        line: The text. If it begins with `AT <tick>`, that tick must equal `tick`.
+        peers: The highest peer number so far. JOIN may also name the next number.
+        ticks: The length of the run, or None to accept any tick.
+        workload: A workload whose operations replace those of the built-in store.
+
+    Raises:
+        ScenarioError: If the line is invalid.
     """
     if timed := re.match(r"(?i)\s*AT\s+(\d{1,18})[\s,:]+", line):
         line = line[timed.end() :]
@@ -163,7 +176,10 @@ def parse_action(
 
 
 def usage(verb: str) -> str:
-    """Return examples of a verb, and the shortest one of each that begins with it."""
+    """Return example lines for `verb` as one text, for use in error messages.
+
+    The text includes the shortest example of each longer verb, such as `FAIL HALF` for `FAIL`.
+    """
     own = VERBS[verb].usage() if verb in VERBS else ()
     longer = [action.usage()[0] for other, action in VERBS.items() if other.startswith(f"{verb} ")]
     *first, last = [*own, *longer]
@@ -177,7 +193,10 @@ def parse_tokens(
     ticks: int | None,
     workload: "DeclaredWorkload | None" = None,
 ) -> Action:
-    """Return the action of the words after `AT <tick>`; see `parse_action`."""
+    """Parse the tokens that follow `AT <tick>` into an action.
+
+    The other arguments are described in `parse_action`.
+    """
     if ticks is not None and not 0 <= tick < ticks:
         raise ScenarioError(
             f"tick {tick} is not in this run, which has ticks 0 to {ticks - 1}; "
@@ -211,9 +230,10 @@ def _fault_words() -> list[str]:
 
 
 def check_verbs(workload: "DeclaredWorkload", needs_kill: bool = False) -> None:
-    """Raise `ScenarioError` if a line could not tell an operation of `workload` from a fault.
+    """Raise `ScenarioError` if an operation of `workload` has the same name as a fault.
 
-    needs_kill: its peers assume that they crash only by `KILL`.
+    An operation may be called `kill`, unless `needs_kill` is true. That flag means that the peers
+    assume that they crash only by `KILL`, so this fault must stay available.
     """
     faults = {*_fault_words()} - (frozenset() if needs_kill else SHARED_VERBS)
     if taken := [kind for kind in workload.operations if kind.upper() in faults]:

@@ -1,7 +1,7 @@
-"""An action as people type it, respelled for the parser: `fail peer 3;` becomes `fail 3`.
+"""Convert loosely typed actions to the canonical spelling that the parser accepts.
 
-A line in the plain spelling stays as it is.  So does one that cannot be understood: the parser says
-what is wrong with it.
+For example, `fail peer 3;` becomes `fail 3`. A line that is already canonical stays unchanged. So
+does a line that cannot be understood, because the parser then reports what is wrong with it.
 """
 
 import re
@@ -17,7 +17,7 @@ from ringscope.intake.values import QUOTES, ZERO_WIDTH, normalize, read_word, sh
 from ringscope.lazy import lazy_pattern
 
 _VERB = lazy_pattern(rf"\s*([A-Za-z][A-Za-z{ZERO_WIDTH}]*)([:,;.]?)")
-#: That of a workload's operation, which is the name of a method.
+#: The verb of a workload's operation. It is a method name, so digits and underscores are allowed.
 _OWN_VERB = lazy_pattern(rf"\s*([A-Za-z][\w{ZERO_WIDTH}]*)([:,;.]?)")
 _QUOTED = "|".join(
     rf"{opening}(?:[^{closing}{opening}]|(?<=\w)['’](?=\w))*[{closing}]"
@@ -30,20 +30,25 @@ _WORD = lazy_pattern(
 _NOUN = lazy_pattern(
     r"\b(?:peers?|nodes?) ?(?=\d)|(?<=until )tick (?=\d)|(?<=\d) ?ticks?\b", re.IGNORECASE
 )
-#: After a key, these belong to the sentence.
+#: At the end of a key, these characters are normally punctuation and not part of the key.
 _PUNCTUATION = ",;:"
-#: Between a key and its value.
+#: Separators that people type between a key and its value.
 _SIGNS = ("=", ":", "->", "=>", "→")
-#: Faults that came after the workloads, so an operation of that name takes their place.
+#: Fault verbs that a workload may also use as the name of an operation. These faults are newer than
+#: workloads, so the operation takes precedence.
 SHARED_VERBS = frozenset({"KILL"})
 _ONE_PEER = lazy_pattern(r"(?i)\s*(?:(?:peer|node)\s+)?\d+\s*(?:[,;.]\s*)?(?:(?:#|//).*)?")
 
 
 class FileStyle(NamedTuple):
-    """What the other lines of a file tell about punctuation.
+    """The punctuation habits of a scenario file.
 
-    created, asked: keys as they are spelled where they are created, and read or deleted.
-    line_end: the signs with which its writer ends lines.
+    They decide whether a trailing character, as in `coffee,`, is part of a key or value.
+
+    Attributes:
+        created: The keys as they are spelled in the lines that create them.
+        asked: The keys as they are spelled in the lines that read or delete them.
+        line_end: The punctuation characters that the author puts at the end of lines.
     """
 
     created: frozenset[str] = frozenset()
@@ -52,7 +57,7 @@ class FileStyle(NamedTuple):
 
     @classmethod
     def of(cls, lines: Iterable[str]) -> "FileStyle":
-        """Return the style of the file with these lines."""
+        """Infer the punctuation habits of a scenario file from its `lines`."""
         created, asked, last_words = set(), set(), set()
         kinds = {kind.verb(): kind for kind in OPERATIONS.values()}
         operation = re.compile(rf"(?ai)\d\W{{1,40}}({'|'.join(kinds)})\s+(\S+)")
@@ -72,7 +77,7 @@ class FileStyle(NamedTuple):
         return cls(frozenset(created), frozenset(asked), line_end)
 
     def key(self, word: str) -> str:
-        """Return the key without punctuation, unless the file treats that as a part of it."""
+        """Strip trailing punctuation from `word`, unless the file treats it as part of the key."""
         bare = word.rstrip(_PUNCTUATION)
         if word in self.created:
             return word if word in self.asked or bare in self.created else bare or word
@@ -82,7 +87,11 @@ class FileStyle(NamedTuple):
 def respell_action(
     line: str, verbs: Mapping[str, type[Action]], style: FileStyle | None = None
 ) -> str:
-    """Return `line`, an action without its tick, in the plain spelling."""
+    """Convert `line`, an action without its tick, to the spelling that the parser accepts.
+
+    For example, `fail peer 3;` becomes `fail 3`. `verbs` maps each verb to its action class, and
+    `style` describes the punctuation of the file that contains the line.
+    """
     found = _VERB.match(line)
     if found and (normalize(found[1]).upper() not in verbs or line.startswith("_", found.end(1))):
         found = _OWN_VERB.match(line)
@@ -92,7 +101,8 @@ def respell_action(
     if found[2] in (",", ";") and rest[:1].strip() and rest.isprintable() and len(rest) < 20_000:
         import csv
 
-        cells = filter(None, next(csv.reader([rest], delimiter=found[2])))  # of a spreadsheet
+        # The line looks like a row from a spreadsheet.
+        cells = filter(None, next(csv.reader([rest], delimiter=found[2])))
         rest = "".join(f" {cell if cell.isalnum() else quote_word(cell)}" for cell in cells)
     elif rest[:1].strip():
         if found[2] != ":" and (found[2] or not rest[0].isdecimal()):
@@ -115,7 +125,7 @@ def respell_action(
 
 
 def _respell_numbers(text: str, action: type[Action]) -> str:
-    """Return words among which is no key or value, without nouns and punctuation."""
+    """Remove punctuation and filler words such as "peer" from text that has no key or value."""
     code, *comment = re.split(r"#|//|/\*", text, maxsplit=1)
     keywords = {word for parameter in action.parameters() for word in parameter.leading_words}
     typed = " ".join(code.split())
@@ -134,7 +144,10 @@ def _respell_numbers(text: str, action: type[Action]) -> str:
 def _respell_texts(
     text: str, texts: Mapping[int, bool], action: type[Action], style: FileStyle
 ) -> str:
-    """texts: by the place of the key, and of the value, whether it may be left out."""
+    """Respell the arguments of an action that takes a key and perhaps a value.
+
+    `texts` maps the word index of the key, and of the value, to whether that word is optional.
+    """
     words = list(_WORD.finditer(text))
     key, plain, end = min(texts), "", 0
     following = [word[0].upper() for word in words[key + 1 : key + 3] if not word["comment"]]
@@ -154,7 +167,7 @@ def _respell_texts(
 
 
 def _respell_arguments(text: str, style: FileStyle) -> str:
-    """Return the words after the verb of a workload; all before `VIA` are spelled like keys."""
+    """Respell the arguments of a workload's operation. Words before `VIA` are treated as keys."""
     plain, end = "", 0
     for word in _WORD.finditer(text):
         if word["comment"] or re.fullmatch(r"(?i)via([:=]\d*)?|//", word[0]):
@@ -180,10 +193,11 @@ def _respell_word(word: re.Match[str], is_key: bool, style: FileStyle) -> str:
     if not seen:
         return ""
     meant = style.key(seen) if is_key else seen.rstrip(style.line_end) or seen
-    # Punctuation that only other lines make part of the key is quoted: those may be edited later.
+    # If only other lines show that the punctuation is part of the key, we quote the key, because
+    # those lines may be edited later.
     is_plain = meant == word[0] and not (is_key and meant[-1] in _PUNCTUATION)
     return meant if is_plain else quote_word(meant, is_key)
 
 
-#: Its name in release 0.9.
+#: An alias for code that was written for release 0.9.
 Habits = FileStyle

@@ -1,4 +1,4 @@
-"""Crashes within a step: a peer stops in the middle of a handler, at one of its sends."""
+"""Faults that crash a peer in the middle of a handler (a "step"), at one of its sends."""
 
 from collections import Counter
 from collections.abc import Callable, Hashable, Sequence
@@ -11,7 +11,7 @@ from ringscope.faults.messages import unknown_kind
 from ringscope.faults.validation import TimelineValidator
 from ringscope.phrasing import as_sentence
 
-#: What a reply to a client counts as among the kinds of messages.
+#: The message kind that represents a reply to a client.
 REPLY = ""
 NO_STEPS = (
     "only a node that is a class in Python can crash within a step; "
@@ -22,9 +22,9 @@ Number = Annotated[Ordinal, "Which of these, counted from this tick on; without 
 
 
 class StepCrash(LastingFault):
-    """Waits from its tick on for one send of `peer`, and crashes the peer there.
+    """Base class of faults that wait for a certain send of a peer, and crash the peer there.
 
-    is_before: that send reaches nobody.
+    If `is_before` is true, the peer crashes just before that send, so nobody gets the message.
     """
 
     is_before: ClassVar[bool] = False
@@ -39,7 +39,7 @@ class StepCrash(LastingFault):
 
     @property
     def kind(self) -> str:
-        """The kind of message that it waits for, or `REPLY`."""
+        """The kind of message that triggers the crash, or `REPLY` for a reply to a client."""
         kind: str = vars(self).get("message", REPLY)
         return kind
 
@@ -56,11 +56,16 @@ class StepCrash(LastingFault):
         if problem := self.problem(timeline.has_steps, timeline.message_kinds):
             raise ScenarioError(problem)
         timeline.require_running(self.sender)
-        timeline.random_failures = True  # no line tells when the peer is down
+        timeline.random_failures = True  # The lines do not show when the peer will crash.
         super().validate(timeline)
 
     def problem(self, has_steps: bool, kinds: Sequence[str] | None) -> str | None:
-        """Return why it can never strike peers with these `kinds`, as a clause; None: it can."""
+        """Return the reason why this crash can never take effect, or None if it can.
+
+        Args:
+            has_steps: Whether the peers can be crashed in the middle of a handler.
+            kinds: The kinds of messages that the peers can send, or None if any is possible.
+        """
         if not has_steps:
             return NO_STEPS
         return unknown_kind(self.kind, kinds) if self.kind != REPLY else None
@@ -111,28 +116,38 @@ class FailAfterReply(StepCrash):
 
 
 class SendCount:
-    """The sends of one peer from some moment on, as a `StepCrash` counts them."""
+    """Counts the sends of one peer, to find the send at which a `StepCrash` takes effect."""
 
     def __init__(self) -> None:
-        self._counts = Counter[tuple[str, int]]()  # by kind and receiver; 0: calls of `send`
+        # The keys are (kind, receiver). Receiver 0 counts the calls of `send`.
+        self._counts = Counter[tuple[str, int]]()
 
     def add(self, kind: str, targets: Sequence[int]) -> None:
-        """Count one call of `send`, or a reply."""
+        """Count one send of a message to `targets`, or one reply to a client."""
         self._counts.update((kind, peer) for peer in {0, *targets})
 
     def of(self, kind: str, to: Sequence[int] | None) -> int:
-        """Return how many of this kind each of these peers was sent; None: how many sends."""
+        """Return the smallest number of messages of `kind` that were sent to any peer in `to`.
+
+        If `to` is None or empty, return the number of sends of that kind instead.
+        """
         return min(self._counts[kind, peer] for peer in to or (0,))
 
 
 class Countdown:
-    """The `CrashPoint` of one `fault`; it calls `on_strike` when its peer crashes."""
+    """A `CrashPoint` that counts a peer's sends until `fault` is due to crash the peer.
+
+    At that send it calls `on_strike` with the fault.
+    """
 
     def __init__(self, fault: StepCrash, on_strike: Callable[[StepCrash], None]) -> None:
         self._fault, self._on_strike, self._sent = fault, on_strike, SendCount()
 
     def __call__(self, peer: int, kind: str, targets: Sequence[int]) -> Sequence[int] | None:
-        """Return the `targets` that this send still reaches; None: the peer does not crash yet."""
+        """Count a send, and return None if the peer does not crash at it.
+
+        If the peer crashes, return the `targets` that still get the message.
+        """
         fault, to = self._fault, vars(self._fault).get("to")
         self._sent.add(kind, targets)
         if self._sent.of(fault.kind, to) < vars(fault)["number"]:

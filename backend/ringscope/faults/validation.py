@@ -1,11 +1,11 @@
-"""Check that the lines of a timeline do not contradict each other.
+"""Check that the lines of a timeline do not contradict each other, without running the scenario.
 
-Only the lines themselves are considered.  Random failures may stop any peer, so after one of them a
-RESTART is accepted for every peer.
+For example, a peer cannot restart unless it has failed. A random crash may hit any peer, so after
+such a crash a RESTART is accepted for every peer.
 
-A line is checked against the lines above it in the file, not against those below: a crash added at
-the end may come before an operation further up, which is then rejected when the run reaches it.
-Injected actions count as lines below all others.
+A line is only rejected because of lines above it in the file. If a user appends a crash whose tick
+lies before that of an operation further up, the file stays valid, and the operation is rejected
+when the run reaches it. Injected actions count as lines below all others.
 """
 
 from collections.abc import Callable, Hashable, Sequence
@@ -17,12 +17,18 @@ from ringscope.actions.action import Action
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.actions.operations import ClientOperation
 
-#: Line number of injected actions: below every line of a file.
+#: The line number given to injected actions. It is larger than any real line number.
 INJECTED_LINE = 1 << 62
 
 
 class _Window(NamedTuple):
-    """An active fault, the line that began it, its last tick, and what else ends it."""
+    """The period in which a lasting fault is active.
+
+    Attributes:
+        origin: Where the fault comes from, such as "line 7" or "by hand".
+        end: The first tick in which the fault is over, or infinity.
+        ended_by: The line that would end the fault early, such as "RESUME 3".
+    """
 
     fault: Action
     origin: str
@@ -31,16 +37,20 @@ class _Window(NamedTuple):
 
     @property
     def is_fixed(self) -> bool:
-        """Whether it has an UNTIL, or a line of its own that ends it."""
+        """Whether the fault has an UNTIL tick, or a specific ending line such as RESUME."""
         return self.end < inf or self.ended_by != "HEAL"
 
 
 class TimelineValidator:
-    """The state of a cluster after the actions accepted so far, as far as the lines decide it.
+    """Tracks which peers are down and which faults are active, to find contradictory lines.
 
-    start: returns the tick in which each of the first `peers` starts.
-    random_failures: whether random crashes stop peers that no line names.
-    message_kinds: those that the peers have; None: any.  has_steps: as in `Capabilities`.
+    Attributes:
+        peers: The highest peer number so far.
+        random_failures: Whether peers may have crashed that no line names.
+        message_kinds: The kinds of messages that the peers can send, or None if any is possible.
+        has_steps: Whether the peers can be crashed in the middle of a handler.
+
+    The argument `start` maps each of the initial peers to the tick in which it starts.
     """
 
     message_kinds: Sequence[str] | None = None
@@ -51,16 +61,18 @@ class TimelineValidator:
         self.random_failures = random_failures
         self._first_peers, self._start = peers, start
         self._down: dict[int, tuple[Literal["failed", "left"], str]] = {}
-        self._windows: dict[Hashable, _Window] = {}  # by slot, which holds one fault at a time
-        self._changed_by: dict[str, int] = {}  # subject -> the lowest line that changed it
+        self._windows: dict[Hashable, _Window] = {}  # Each slot holds one fault at a time.
+        # For each peer or verb, the highest number of a line that changed it.
+        self._changed_by: dict[str, int] = {}
         self._tick, self._origin = 0, ""
 
     def accept(
         self, action: Action, line: int, expect: Callable[["TimelineValidator"], None]
     ) -> None:
-        """Add the next action, which is on `line`; `expect` checks it.
+        """Check and record the next action by calling `expect` with this validator.
 
-        Raises `ScenarioError` if it contradicts the ones before.
+        `line` is the action's line number. A `ScenarioError` from `expect` is passed on, unless a
+        line further down in the file has already affected the same peer or verb, or was a HEAL.
         """
         self._tick = action.tick
         self._origin = f"line {line}" if line < INJECTED_LINE else "by hand"
@@ -75,7 +87,7 @@ class TimelineValidator:
     # --- peers ----------------------------------------------------------------------------------
 
     def require_running(self, peer: int) -> None:
-        """Refuse what needs a peer that is down."""
+        """Raise `ScenarioError` if `peer` is down or has not started yet."""
         start = self._start(peer) if peer <= self._first_peers else 0
         if self._tick < start:
             raise ScenarioError(
@@ -90,7 +102,7 @@ class TimelineValidator:
             )
 
     def mark_down(self, peer: int, state: Literal["failed", "left"]) -> None:
-        """Note that a peer, which must be up, fails or leaves."""
+        """Record that `peer` fails or leaves. Raises `ScenarioError` if it is not running."""
         self.require_running(peer)
         self._down[peer] = state, f"tick {self._tick} ({self._origin})"
         self.end_faults(
@@ -98,7 +110,7 @@ class TimelineValidator:
         )
 
     def mark_restarted(self, peer: int) -> None:
-        """Note that a peer, which must have failed, starts again."""
+        """Record that `peer` restarts. Raises `ScenarioError` if it cannot have crashed."""
         state = self._down.pop(peer, (None, ""))[0]
         if state == "left":
             raise ScenarioError(
@@ -111,7 +123,7 @@ class TimelineValidator:
             )
 
     def require_failed(self, peer: int) -> None:
-        """Refuse what needs a peer that has crashed."""
+        """Raise `ScenarioError` unless `peer` has crashed, or may have crashed at random."""
         if self._down.get(peer, (None, ""))[0] != "failed" and not self.random_failures:
             raise ScenarioError(
                 f"peer {peer} has not failed by tick {self._tick}, so it cannot be forgotten; "
@@ -119,7 +131,7 @@ class TimelineValidator:
             )
 
     def mark_joined(self, peer: int) -> None:
-        """Record that a peer joins; it must be new or have left."""
+        """Record that `peer` joins. Raises `ScenarioError` unless it is new or has left before."""
         state = self._down.pop(peer, (None, ""))[0]
         if state == "failed":
             raise ScenarioError(
@@ -135,10 +147,16 @@ class TimelineValidator:
     # --- faults that last -----------------------------------------------------------------------
 
     def begin_fault(self, fault: Action, slot: Hashable, end: int | None, ended_by: str) -> None:
-        """Record the begin of a fault.
+        """Record that a lasting fault begins, replacing any active fault in the same slot.
 
-        An active fault with the same `slot` must be over, or else last to the end and have no line
-        of its own that ends it: nothing may cut short a fault with an UNTIL.
+        Args:
+            slot: The fault's `exclusion_key`, or None if it excludes no other fault.
+            end: The fault's UNTIL tick, if it has one.
+            ended_by: The line that would end the fault early.
+
+        Raises:
+            ScenarioError: If the fault to be replaced has an UNTIL tick that is still to come, or
+                needs a specific ending line such as RESUME.
         """
         window = self._windows.get(slot)
         if window is not None and window.is_fixed and window.end > self._tick:
@@ -152,7 +170,7 @@ class TimelineValidator:
         self._windows[own] = _Window(fault, self._origin, inf if end is None else end, ended_by)
 
     def end_faults(self, which: Callable[[Action], bool]) -> bool:
-        """Record that the faults selected by `which` end; return whether there were any."""
+        """End the active faults that match the predicate, and return whether there were any."""
         active = [(slot, one) for slot, one in self._windows.items() if one.end > self._tick]
         self._windows = {slot: one for slot, one in active if not which(one.fault)}
         return len(self._windows) < len(active)

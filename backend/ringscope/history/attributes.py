@@ -1,4 +1,4 @@
-"""The attributes of users' nodes over time, and the marks for their changes of role."""
+"""Record how the attributes of users' nodes change, and mark changes of role on the timeline."""
 
 from collections import Counter, defaultdict
 
@@ -7,17 +7,21 @@ import msgspec
 from ringscope.events import AnyEvent, AttributeValue, NodeChanged, PeerFailed, PeerLeft, TickEnded
 from ringscope.history.marks import FEW, Mark, new_mark
 
-#: A word in an attribute with one of these names is the role of its peer.
+#: A string in an attribute with one of these names is treated as the peer's role.
 ROLE_ATTRIBUTES = ("role", "state", "status", "phase")
-#: An attribute with one of these names says in which period it has that role.
+#: An attribute with one of these names is treated as the period, such as a Raft term, of that role.
 TERM_ATTRIBUTES = ("term", "current_term", "epoch", "ballot", "round")
-#: Attributes that are recorded, and changes of each: a busy counter does not displace a role.
+#: The limits on recorded attributes, and on changes per attribute. The second limit applies to each
+#: attribute separately, so that a busy counter cannot crowd out the changes of role.
 MAX_ATTRIBUTES = 20
 MAX_CHANGES = 10_000
 
 
 class AttributeChange(msgspec.Struct, frozen=True, gc=False):
-    """The value of an attribute from the end of `tick` on; null also while its peer is down."""
+    """The new value of a node's attribute, valid from the end of `tick`.
+
+    When a peer crashes or leaves, each of its attributes changes to null.
+    """
 
     tick: int
     peer: int
@@ -26,10 +30,10 @@ class AttributeChange(msgspec.Struct, frozen=True, gc=False):
 
 
 class AttributeTracker:
-    """Collects `changes` in order of time.
+    """Records the attribute changes of users' nodes in `changes`, in chronological order.
 
-    marks: gets the changes of role.
-    cut_off: by attribute with too many changes, the tick from which on they are missing.
+    Each change of role also adds a timeline mark to the list `marks`. If an attribute changes too
+    often, `cut_off` maps its name to the tick at which its recording stopped.
     """
 
     def __init__(self, marks: list[Mark]) -> None:
@@ -38,14 +42,15 @@ class AttributeTracker:
         self._marks = marks
         self._counts: Counter[str] = Counter()
         self._values: dict[int, dict[str, AttributeValue]] = defaultdict(dict)
-        self._new_roles: dict[str, list[int]] = defaultdict(list)  # peers, in this tick
+        # The peers that took each role in the current tick.
+        self._new_roles: dict[str, list[int]] = defaultdict(list)
         self.handlers = dict.fromkeys((NodeChanged, PeerFailed, PeerLeft, TickEnded), self.on_event)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Process `event`."""
+        """Record the attribute changes in `event`, and add role marks at the end of a tick."""
         if isinstance(event, NodeChanged):
             self._node_changed(event)
-        elif not self.changes:  # as in all runs of the built-in store
+        elif not self.changes:  # The built-in store never reports attributes.
             return
         elif isinstance(event, PeerFailed | PeerLeft):
             for name in self._values.pop(event.peer, ()):
@@ -66,6 +71,7 @@ class AttributeTracker:
             self._new_roles[role + next(terms, "")].append(event.peer)
 
     def _record(self, tick: int, peer: int, name: str, value: AttributeValue) -> bool:
+        """Record a change and return True, or return False if a limit has been reached."""
         if name not in self._counts and len(self._counts) == MAX_ATTRIBUTES:
             return False
         if self._counts[name] == MAX_CHANGES:

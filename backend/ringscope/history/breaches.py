@@ -1,4 +1,4 @@
-"""Breaches: where a run leaves the assumptions of its peers."""
+"""Detect when a run violates the `Assumptions` of a user's node, such as "no message is lost"."""
 
 from typing import Any, NamedTuple
 
@@ -21,7 +21,7 @@ from ringscope.phrasing import peer_set, pluralize, verb
 
 
 class Breach(NamedTuple):
-    """The first moment in which a run is outside the assumption `name`; `cause`: a clause."""
+    """The first violation of the assumption `name`, with a `cause` such as "peer 1 crashes"."""
 
     name: str
     tick: int
@@ -29,11 +29,12 @@ class Breach(NamedTuple):
 
 
 class BreachTracker:
-    """Collects in `breaches`, by name and in order of time, where a run leaves what is `assumed`.
+    """Records the first violation of each assumption in a run that starts with `peers` peers.
 
-    peers: the number that the run begins with.
-    most_crashed: the most that have been down at one time.  A crash by an exception is the node's
-    own doing, and counts for nothing.
+    Attributes:
+        breaches: The violations by name of the assumption, in chronological order.
+        most_crashed: The largest number of crashed peers at one time. Crashes caused by an
+            exception in the node's own code are not counted.
     """
 
     def __init__(self, assumed: Assumptions, peers: int) -> None:
@@ -53,15 +54,15 @@ class BreachTracker:
         self._group = set(range(1, peers + 1))
         self._crashed: set[int] = set()
         self._raised: set[int] = set()
-        self._faults: dict[Fault, int | None] = {}  # each with its end
+        self._faults: dict[Fault, int | None] = {}  # End ticks, or None while active.
         self._check_size(0)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Record `event`."""
+        """Record any assumption that `event` violates."""
         assumed, now = self.assumed, event.tick
         match event:
             case FaultBegan(fault=LastingFault(may_miss=True)):
-                pass  # until it strikes, the run is the same as without it
+                pass  # Until the fault takes effect, the run is the same as without it.
             case FaultBegan(fault=Fault() as fault) | FaultStruck(fault=Fault() as fault):
                 others = still_delaying(self._faults.items(), now) if assumed.delay else ()
                 does = "begins" if now == fault.tick else "strikes"

@@ -1,4 +1,4 @@
-"""Differences between two runs, and since when they exist."""
+"""Compare two runs by their actions, operations, points, timeline marks and measures."""
 
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
@@ -17,14 +17,17 @@ from ringscope.scenario import Scenario
 
 
 class OperationDifference(msgspec.Struct, frozen=True):
-    """An operation that ended otherwise, or that only one run has (the other is None)."""
+    """An operation whose outcome or value differs between runs `a` and `b`.
+
+    If only one run has the operation, the other field is None.
+    """
 
     a: OperationView | None
     b: OperationView | None
 
 
 class CheckDifference(msgspec.Struct, frozen=True):
-    """A graded check with different points in run a and run b."""
+    """A graded check whose points differ between runs `a` and `b`. `most` is its maximum."""
 
     section: str
     check: str
@@ -34,7 +37,10 @@ class CheckDifference(msgspec.Struct, frozen=True):
 
 
 class SettingDifference(msgspec.Struct, frozen=True):
-    """A rule of the scenario, or the seed, by its name in a `.conf`, with its value in each run."""
+    """A scenario setting, or the seed, that differs between runs `a` and `b`.
+
+    `name` is spelled as in a `.conf` file.
+    """
 
     name: str
     a: str
@@ -42,7 +48,7 @@ class SettingDifference(msgspec.Struct, frozen=True):
 
 
 class NumberDifference(msgspec.Struct, frozen=True):
-    """A measure of both runs; None: there was nothing to measure."""
+    """The value of a measure in runs `a` and `b`. None means that there was nothing to measure."""
 
     name: str
     a: float | None
@@ -50,14 +56,16 @@ class NumberDifference(msgspec.Struct, frozen=True):
 
 
 class Comparison(msgspec.Struct, frozen=True):
-    """How run `b` differs from run `a`, up to the last tick that both have reached.
+    """The differences between runs `a` and `b` in their first `until` ticks.
 
-    differ_at: the first snapshot, after that many ticks, in which their states differ; None: never.
-    They may be equal again later.
-    actions_a, actions_b: lines that only one of them has; marks_a, marks_b: marks that only one
-    has.
-    settings: settings and seed that differ; numbers: measures of both, also equal ones.
-    ticks_a, ticks_b: the ticks of `actions_a` and `actions_b`.
+    Attributes:
+        differ_at: The number of ticks after which their states first differ, or None if they never
+            do. The states may become equal again later.
+        actions_a: The action lines that only run `a` has. `actions_b` is the same for run `b`.
+        ticks_a: The tick of each line in `actions_a`. `ticks_b` is the same for `actions_b`.
+        marks_a: The timeline marks that only run `a` has. `marks_b` is the same for run `b`.
+        settings: The settings that differ, and the seed if it differs.
+        numbers: The measures of both runs, including those that are equal.
     """
 
     a: str
@@ -76,7 +84,7 @@ class Comparison(msgspec.Struct, frozen=True):
     ticks_b: Sequence[int] = ()
 
     def __repr__(self) -> str:
-        """Return it as lines: what only a (-) or only b (+) has, and what ended otherwise."""
+        """Format the comparison like a diff: `-` lines are only in run a, `+` lines only in b."""
         rules = ", ".join(f"{rule.name} ({rule.a} and {rule.b})" for rule in self.settings)
         note = rules and f" The runs are not alike in: {rules}."
         if self.differ_at is None:
@@ -99,9 +107,12 @@ class Comparison(msgspec.Struct, frozen=True):
 
 
 class ComparedRun(NamedTuple):
-    """A run to compare: its id, all its actions, its history and its points.
+    """The data of one run that `compare` needs.
 
-    points: (section, check) -> points and maximum; numbers: results of `measures`.
+    Attributes:
+        run: The run's id.
+        points: Maps (section, check) to (points earned, maximum).
+        numbers: The results of the run's measures, by name.
     """
 
     run: str
@@ -121,9 +132,11 @@ def compare(
     differ_at: int | None,
     settings: Sequence[SettingDifference] = (),
 ) -> Comparison:
-    """Compare two runs as they were after `until` ticks; `differ_at`: their first difference.
+    """Compare two runs as they were after `until` ticks.
 
-    settings: as returned by `changed_settings`.
+    Args:
+        differ_at: The number of ticks after which their states first differ, or None.
+        settings: The differing settings, as returned by `changed_settings`.
     """
     lines_a, lines_b = ([(one.tick, str(one)) for one in side.actions] for side in (a, b))
     only_a, only_b = _only(lines_a, lines_b), _only(lines_b, lines_a)
@@ -154,7 +167,7 @@ def compare(
 
 
 def changed_settings(a: tuple[Scenario, int], b: tuple[Scenario, int]) -> list[SettingDifference]:
-    """Return the settings, and the seed, that differ between two runs."""
+    """Return the settings that differ between two (scenario, seed) pairs, including the seed."""
     names = {**a[0].settings, **b[0].settings}
     rules = [(name, a[0].value_of(name), b[0].value_of(name)) for name in names]
     values = [rule for rule in rules if rule[0] != "SEED"] + [("SEED", a[1], b[1])]
@@ -162,7 +175,7 @@ def changed_settings(a: tuple[Scenario, int], b: tuple[Scenario, int]) -> list[S
 
 
 def divergence_ticks(a: Sequence[Action], b: Sequence[Action]) -> list[int]:
-    """Return the ticks in which the actions differ; `a` and `b` are in order of tick."""
+    """Return the ticks in which `a` and `b` have different actions. Both must be sorted by tick."""
     by_tick_a, by_tick_b = _by_tick(a), _by_tick(b)
     ticks = sorted(by_tick_a.keys() | by_tick_b.keys())
     return [tick for tick in ticks if by_tick_a.get(tick) != by_tick_b.get(tick)]
@@ -178,7 +191,10 @@ def _only(
     there: Sequence[HashableValue],
     key: Callable[[HashableValue], Hashable] = lambda value: value,
 ) -> list[HashableValue]:
-    """Return what is here and not there, in order; what is here twice must be there twice."""
+    """Return the items of `here` that are not in `there`, keeping their order.
+
+    Duplicates are counted: an item that is twice in `here` and once in `there` is returned once.
+    """
     left = Counter(map(key, there))
     found = []
     for value in here:
@@ -190,7 +206,7 @@ def _only(
 
 
 def _as_shown(mark: Mark) -> Hashable:
-    """Marks that look the same are no difference, whichever observer or transaction they have."""
+    """Return the visible parts of `mark`, so that marks that look the same compare as equal."""
     return mark.tick, mark.lane, mark.peer, mark.text
 
 
@@ -207,8 +223,10 @@ Name = tuple[int, str, str, int]
 
 
 def _by_name(operations: Iterable[OperationView], until: int) -> dict[Name, OperationView]:
-    """Return operations by kind, key and time: transaction numbers shift with every other
-    operation.
+    """Index the operations that start before `until` by (start tick, kind, key, occurrence).
+
+    Transaction numbers cannot match operations across runs, because one extra operation shifts all
+    later numbers.
     """
     named: dict[Name, OperationView] = {}
     times: Counter[tuple[int, str, str]] = Counter()

@@ -1,4 +1,4 @@
-"""Which peers have copies of which keys, and which should."""
+"""Track which peers hold a copy of each key, and which peers should hold one."""
 
 from bisect import bisect_left
 from collections import defaultdict
@@ -11,31 +11,33 @@ from ringscope.history.membership_matrix import MembershipMatrix
 from ringscope.protocol.ring import Placement
 from ringscope.protocol.store.messages import Version
 
-#: Version of a copy, and whether it has a value; otherwise it is a tombstone.
+#: The version of a copy, and whether it has a value. A copy without a value is a tombstone.
 CopyState: TypeAlias = tuple[Version, bool]
 _HAS_VALUE = itemgetter(1)
 
 
 class CopyTracker:
-    """Tracks the copies at running peers, `held` by key and peer.
+    """Tracks the copies of keys that running peers hold. `held[key][peer]` is one such copy.
 
-    membership: knows the live members; must receive each event first.
-    placement: of the run's ring.
+    `membership` supplies the live members, and must receive each event before this tracker does.
+    `placement` defines how the run places keys and peers on the ring.
     """
 
     def __init__(self, membership: MembershipMatrix, placement: Placement) -> None:
         self.held: dict[str, dict[int, CopyState]] = {}
         self._membership, self._placement = membership, placement
         self._replicas = placement.replicas
-        self._keys: dict[int, dict[str, None]] = defaultdict(dict)  # by peer
+        self._keys: dict[int, dict[str, None]] = defaultdict(dict)  # The keys of each peer.
         self._changed: dict[str, None] = {}
-        self._values = 0  # copies with a value
-        self._holders: dict[str, int] = {}  # their number for each existing key, 0 if it is lost
-        #: Number of keys by their number of holders; the last entry includes those with more.
+        self._values = 0  # The number of copies that have a value.
+        # For each existing key, the number of copies with a value, up to the number of replicas. It
+        # is 0 if the key is lost.
+        self._holders: dict[str, int] = {}
+        #: Entry n is the number of keys with n holders. The last entry includes keys with more.
         self._keys_with = [0] * (self._replicas + 1)
-        self._around: list[tuple[int, int]] = []  # positions on the ring, with their peers
-        self._replica_sets: dict[str, tuple[int, ...]] = {}  # on that ring, by key
-        self._members: Sequence[int] = ()  # peer p as p - 1
+        self._around: list[tuple[int, int]] = []  # The ring as sorted (position, peer) pairs.
+        self._replica_sets: dict[str, tuple[int, ...]] = {}  # A cache for the current ring.
+        self._members: Sequence[int] = ()  # Zero-based peer indexes.
         self._seen = -1
         self.handlers: dict[type[Any], Callable[[Any], None]] = {
             CopyStored: self._stored,
@@ -46,18 +48,19 @@ class CopyTracker:
         }
 
     def on_event(self, event: AnyEvent) -> None:
-        """Process `event`."""
+        """Update the copies if `event` stores or drops one, or starts or stops a peer."""
         if handler := self.handlers.get(type(event)):
             handler(event)
 
     def newest(self, key: str) -> CopyState | None:
-        """Return the newest copy at any running peer; None if there is none."""
+        """Return the newest copy of `key` at any running peer, or None if there is no copy."""
         return max(self.held[key].values()) if key in self.held else None
 
     def replica_set(self, key: str) -> tuple[int, ...]:
-        """Return the replica set of `key` among the live members, the primary first.
+        """Return the live members that should hold `key`, with the primary first.
 
-        Computed without the rings of the peers and without `Ring`, as both are checked by this.
+        This uses neither the peers' own rings nor the class `Ring`, because it serves to check
+        them.
         """
         self._update_ring()
         if key not in self._replica_sets:
@@ -74,18 +77,21 @@ class CopyTracker:
         return tuple(found)
 
     def counts(self) -> tuple[int, int]:
-        """Return the number of copies with a value, and how many existing keys lack."""
+        """Return the number of copies that have a value, and the number of missing copies.
+
+        Each existing key should have one copy per replica, or one per member in a smaller group.
+        """
         members, *_ = self._membership.counts()
         wanted = min(self._replicas, members)
         missing = sum((wanted - holders) * self._keys_with[holders] for holders in range(wanted))
         return self._values, missing
 
     def stored(self) -> int:
-        """Return how many keys have a value at a running peer."""
+        """Return the number of undeleted keys of which at least one running peer has a copy."""
         return len(self._holders) - self._keys_with[0]
 
     def lost(self) -> int:
-        """Return how many keys have no copy at a running peer any more."""
+        """Return the number of keys that are lost because all peers that held them went down."""
         return self._keys_with[0]
 
     def changes(self) -> Collection[str]:
@@ -113,7 +119,8 @@ class CopyTracker:
     def _stored(self, event: CopyStored) -> None:
         peer, key, copy = event.peer, event.key, (event.version, event.value is not None)
         before = self.held[key].get(peer) if self._holders.get(key) else None
-        if before and before[1] and copy[1] and before < copy:  # most writes: no count changes
+        # Most writes replace one value by a newer one, which changes no count.
+        if before and before[1] and copy[1] and before < copy:
             self.held[key][peer], self._changed[key] = copy, None
         else:
             self._replace(peer, key, copy)
@@ -128,7 +135,10 @@ class CopyTracker:
         self._replace(event.peer, event.key, None)
 
     def _replace(self, peer: int, key: str, copy: CopyState | None, crashed: bool = False) -> None:
-        """Replace the copy of `key` at `peer`; a key whose holders have crashed still exists."""
+        """Set the copy of `key` at `peer`, or remove it if `copy` is None, and update the counts.
+
+        If `crashed` is true and this was the last copy, the key counts as lost and not as deleted.
+        """
         held = self.held.setdefault(key, {})
         _, had_value = held.pop(peer, (None, False))
         if copy is not None:

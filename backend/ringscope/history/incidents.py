@@ -1,4 +1,7 @@
-"""Incidents: faults, and what happens to peers, each with the ticks in which it began and ended."""
+"""Track incidents: lasting faults, and the starts, crashes and departures of peers.
+
+Each incident records when it began and ended, and which action caused it.
+"""
 
 from collections import defaultdict
 from collections.abc import Callable
@@ -25,12 +28,12 @@ from ringscope.faults.steps import StepCrash
 
 IncidentKind = Literal["fault", "started", "joined", "returned", "crashed", "leaving", "left"]
 
-#: A peer starts: with the run, later as a new peer, or after it was down.
+#: The ways for a peer to start: with the run, later as a new peer, or again after it was down.
 STARTS: tuple[IncidentKind, ...] = ("started", "joined", "returned")
-#: A peer is down until it returns.
+#: The kinds of incidents during which a peer is down.
 ABSENCES: tuple[IncidentKind, ...] = ("crashed", "left")
 
-#: What an action or a lasting fault does to a peer if it is the reason for an incident.
+#: For each kind of incident, the `Fault.does` value of the faults that can cause it.
 _IMPACTS: dict[IncidentKind, FaultImpact] = {
     "crashed": "crashes",
     "leaving": "leaves",
@@ -40,14 +43,16 @@ _IMPACTS: dict[IncidentKind, FaultImpact] = {
 
 @dataclass(eq=False, slots=True)
 class Incident:
-    """A fault, or a change in the life of a peer, in ticks `began` to `ended` - 1.
+    """A lasting fault, or a peer's start, crash or departure, in the ticks `began` to `ended` - 1.
 
-    ended: None while it lasts.  A start lasts one tick, an absence until the peer returns.
-    peer: the only peer that it concerns; None if a fault concerns several, or all messages.
-    action: the fault, or the line or lasting fault that caused the change; None if there is none.
-    live: for a fault, the live members when it began.
-    error: for a crash, the exception of a user's node that caused it.
-    within: for a crash within a step, where that was.
+    Attributes:
+        ended: None while the incident lasts. A start lasts one tick, and a crash or departure lasts
+            until the peer returns.
+        peer: The affected peer, or None for a fault that is not about a single peer.
+        action: The fault itself, or the action that caused the peer's change, if there is one.
+        live: For a fault, the live members when it began.
+        error: For a crash, the exception in a user's node that caused it.
+        within: For a crash in the middle of a handler, the point at which it happened.
     """
 
     kind: IncidentKind
@@ -61,33 +66,34 @@ class Incident:
 
     @property
     def fault(self) -> LastingFault | None:
-        """The fault, if the incident is one."""
+        """The lasting fault if this incident's kind is "fault", else None."""
         if self.kind != "fault":
             return None
         assert isinstance(self.action, LastingFault)
         return self.action
 
     def is_active(self, first: int, last: int) -> bool:
-        """Return whether it lasted in any tick from `first` to `last`."""
+        """Return whether the incident lasted in any tick from `first` to `last`, inclusive."""
         return self.began <= last and (self.ended is None or first < self.ended)
 
 
 class IncidentTracker:
-    """Collects the incidents of a run in `all`, in the order in which they began.
+    """Collects the faults, starts, crashes and departures of a run in `all`, ordered by start.
 
-    `handlers`: what it needs to receive.  Without `RunStarted` the first start of any peer counts
-    as `joined`; without `ActionApplied` changes of peers have no action.
+    The tracker should receive all event types in `handlers`. Without `RunStarted`, every peer's
+    first start counts as "joined". Without `ActionApplied`, incidents are not linked to the
+    scenario lines that caused them.
     """
 
     def __init__(self) -> None:
         self.all: list[Incident] = []
         self.faults: list[Incident] = []
-        self._active: dict[Action, list[Incident]] = {}  # the faults that have not ended
+        self._active: dict[Action, list[Incident]] = {}  # The faults that have not ended.
         self._of_peer: dict[int, list[Incident]] = defaultdict(list)
-        self._errors: dict[int, NodeFailed] = {}  # of peers that are about to crash
-        self._peers = 0  # that start with the run
-        self._attributed = 0  # incidents before this index were followed by an action
-        self._crashing: list[Action] = []  # the actions of this tick whose crashes are deferred
+        self._errors: dict[int, NodeFailed] = {}  # For peers that are about to crash.
+        self._peers = 0  # The number of peers that start with the run.
+        self._attributed = 0  # The index in `all` of the first incident since the last action.
+        self._crashing: list[Action] = []  # Crash actions whose crash comes after the action.
         self.handlers: dict[type[Any], Callable[[Any], None]] = {
             RunStarted: self._run_started,
             FaultBegan: self._fault_began,
@@ -101,7 +107,7 @@ class IncidentTracker:
         }
 
     def on_event(self, event: AnyEvent) -> None:
-        """Process `event`."""
+        """Begin or end the incidents that `event` reports."""
         if handler := self.handlers.get(type(event)):
             handler(event)
 
@@ -116,14 +122,14 @@ class IncidentTracker:
         return [incident for incident in self.all if incident.began <= tick]
 
     def last(self, peer: int, until: int, *kinds: IncidentKind) -> Incident | None:
-        """Return the last incident of these kinds that `peer` had up to tick `until`."""
+        """Return the latest incident of `peer` of one of `kinds` that began by `until`, or None."""
         found = [i for i in self._of_peer[peer] if i.began <= until and i.kind in kinds]
         return found[-1] if found else None
 
     def absence(self, peer: int, tick: int) -> Incident | None:
-        """Return the crash or leave because of which `peer` takes no turn in `tick`.
+        """Return the crash or departure that keeps `peer` from taking its turn in `tick`.
 
-        None if it is up, or has not started yet.
+        Returns None if the peer is up, or has not started yet.
         """
         for incident in self._of_peer[peer]:
             if incident.kind in ABSENCES and incident.is_active(tick, tick):
@@ -169,7 +175,8 @@ class IncidentTracker:
             line = next((one for one in waiting if one.sender == event.peer), None)
             self.all[-1].action, self.all[-1].within = line, event.within
             return
-        # A peer of the course's driver takes its turn first, so its crash follows the action.
+        # With the course's driver, a peer takes its turn before it crashes. The crash event then
+        # comes after the action that caused it.
         due = [one for one in self._crashing if one.tick == event.tick]
         named = [one for one in due if getattr(one, "peer", None) == event.peer]
         if found := named or [one for one in due if not hasattr(one, "peer")]:
@@ -183,7 +190,7 @@ class IncidentTracker:
             self.all[-1].action = leaving.action
 
     def _begin(self, kind: IncidentKind, tick: int, peer: int) -> None:
-        """Begin an incident of a peer, which ends the one before."""
+        """Begin an incident for `peer`, and end its previous incident if that is still open."""
         history = self._of_peer[peer]
         if history and history[-1].ended is None:
             history[-1].ended = tick
@@ -197,7 +204,10 @@ class IncidentTracker:
         self.all.append(history[-1])
 
     def _action_applied(self, event: ActionApplied) -> None:
-        """Attribute what happened in this tick since the action before: an action comes last."""
+        """Record the action as the cause of the matching incidents since the previous action.
+
+        This works because an `ActionApplied` event comes after the events that the action caused.
+        """
         news = self.all[self._attributed :]
         has_crashed = any(one.kind == "crashed" and one.began == event.tick for one in news)
         is_lasting = isinstance(event.action, LastingFault)
@@ -211,5 +221,5 @@ class IncidentTracker:
 
 
 def _causes(action: Action | None, impact: FaultImpact) -> bool:
-    """Return whether `action` does this to peers; faults of the network do nothing to them."""
+    """Return whether `action` is a fault of peers, not of the network, with the given `impact`."""
     return isinstance(action, Fault) and action.on == "peers" and action.does == impact

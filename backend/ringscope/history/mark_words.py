@@ -1,16 +1,17 @@
-"""The kinds of marks, with the lane and the sentence of each."""
+"""The kinds of timeline marks, with the lane and the sentence template of each kind."""
 
 from collections.abc import Mapping
 from typing import Literal
 
-#: Lane of the timeline.  `unserved`: operations without success; `role`, `error` and `said` are
-#: those of users' nodes.
+#: A lane of the timeline. `unserved` shows operations that did not succeed. `role`, `error` and
+#: `said` are used only for users' nodes.
 Lane = Literal[
     "failure", "detection", "operation", "unserved", "network", "peer", "property", "role", "error",
     "said",
 ]  # fmt: skip
 
-#: What a mark tells.  `wrongly-`: the peer is alive.  `removed`: by all live members.
+#: The kind of event that a mark shows. `wrongly-` means that the peer is alive, and `removed` means
+#: removed by all live members.
 MarkKind = Literal[
     "", "crashed", "restarted", "restarted-with-disk", "joined", "leaving", "forgotten",
     "suspected", "wrongly-suspected", "removed", "wrongly-removed", "fault-began", "fault-ended",
@@ -18,8 +19,8 @@ MarkKind = Literal[
     "said-no-more", "wait", "violated", "never-struck", "outside",
 ]  # fmt: skip
 
-#: The lane of each kind, and its sentence.  Braces name fields of the mark, the `PeerWords` of the
-#: run, or `told`: a text that a fault, an event or a verdict has worded.
+#: The lane and the sentence template of each kind of mark. A placeholder is a field of the mark,
+#: `words` (the run's `PeerWords`), or `told` (a ready-made text from a fault, event or verdict).
 SENTENCES: Mapping[MarkKind, tuple[Lane, str]] = {
     "crashed": ("failure", "Peer {peer} crashes."),
     "restarted": ("peer", "Peer {peer} {words.returns_without_disk}."),
@@ -51,7 +52,7 @@ SENTENCES: Mapping[MarkKind, tuple[Lane, str]] = {
     "violated": ("property", "{name} is violated. {told}"),
 }  # fmt: skip
 
-#: Other sentences for the operations of a workload.
+#: The templates that are used instead for the operations of a workload.
 OF_REQUESTS: Mapping[MarkKind, str] = {
     "started": "A client sends “{request}” to peer {peer}.",
     "failure": "The request “{request}” through peer {peer} {told}.",
@@ -59,7 +60,7 @@ OF_REQUESTS: Mapping[MarkKind, str] = {
     "lost": "The request “{request}” through peer {peer} {told}.",
 }
 
-#: Other sentences for a mark that many peers or operations share.
+#: The templates that are used instead if one mark represents many peers or operations.
 OF_MANY: Mapping[MarkKind, str] = {
     "suspected": "{count} peers are suspected for the first time.",
     "removed": "{count} peers are now listed by no live member.",

@@ -1,7 +1,7 @@
-"""Marks: labelled ticks on the timeline.
+"""Build the marks on the dashboard's timeline, such as "Peer 3 crashes." at tick 120.
 
-Marks are rare by design: many equal changes in one tick share a mark, and only the first suspicion
-of a peer has one.
+To keep the timeline readable, many similar changes in one tick share a mark, and only the first
+suspicion of a peer gets a mark.
 """
 
 from collections import defaultdict
@@ -42,26 +42,31 @@ from ringscope.scenario import parse_scenario
 from ringscope.scenario.capabilities.declaration import PeerWords
 from ringscope.scenario.capabilities.store import STORE_CAPABILITIES
 
-#: More operations of the same kind than this in one tick share a mark.
+#: If a tick has more operations of one kind than this, they share a mark.
 FEW = 3
-#: The same for peers.  The limit is higher, because each one matters.
+#: If more peers than this are suspected or removed in one tick, they share a mark. This limit is
+#: higher because each peer matters.
 _MANY = 100
 
 
 class Mark(msgspec.Struct, frozen=True, gc=False):
-    """A labelled tick; `text` is a sentence, `peer` the one that it is about, if any.
+    """A notable event on the timeline, such as a crash or a failed operation.
 
-    The sentence is for people.  Programs read `kind` and the fields after it.
+    `text` is a sentence for people. Programs should read `kind` and the fields after it instead.
 
-    why: the query of `/why` that explains it; empty if there is none.
-    by: the peer that suspects or removes `peer`.
-    count: how many peers or operations share the mark.
-    key, transaction: the operation that it is about, or that violates a property.
-    detail: what tells marks of one kind apart: the kind of an operation, the verb of a fault, a
-    rejected line, a new role, what a node said, the handler that raised, or the property.
-    injected: a person has crashed, started or removed the peer while the run played.
-    brief: a shorter sentence, if `text` quotes an exception or gives advice; else empty.
-    file, line: where a user's code has raised an exception.
+    Attributes:
+        peer: The peer that the mark is about, if any.
+        why: The query string for `/why` that explains the mark, or an empty string.
+        by: The peer that suspects or removes `peer`.
+        count: The number of peers or operations that share the mark.
+        key: The key of the operation that the mark is about, or that violates a property.
+        transaction: The number of that operation.
+        detail: What distinguishes marks of the same kind: an operation's kind, a fault's verb, a
+            rejected line, a new role, a node's sentence, the failed handler, or a property's name.
+        injected: Whether a user crashed, started or removed the peer during the run.
+        brief: A shorter sentence if `text` quotes an exception or gives advice, else empty.
+        file: The file in which a user's code raised an exception.
+        line: The line number in that file.
     """
 
     tick: int
@@ -91,10 +96,13 @@ def new_mark(
     words: PeerWords = STORE_CAPABILITIES.words,
     **fields: Any,
 ) -> Mark:
-    """Return the mark with these fields, and with the lane and sentence that follow from them.
+    """Create a timeline mark, looking up its lane and its sentence template by `kind`.
 
-    told: as in `mark_words.SENTENCES`.  request: the line of a workload's operation.
-    words: those for what the peers run.
+    Args:
+        told: A ready-made text for the template's `{told}` placeholder.
+        request: The request line, if the mark is about a workload's operation.
+        words: The phrases that fit the kind of code that the peers run.
+        **fields: Further fields of `Mark`, which the template may also use.
     """
     lane, sentence = mark_words.SENTENCES[kind]
     if "count" in fields:
@@ -107,16 +115,18 @@ def new_mark(
 
 
 def why_removed(member: int, observer: int, tick: int) -> str:
-    """Return the query about why `observer` does not list `member` after `tick`."""
+    """Return the `/why` query string that asks why `observer` removed `member` in `tick`."""
     return f"removed={member}&by={observer}&tick={tick + 1}"
 
 
 class MarkBuilder:
-    """Collects `marks` in order of time.
+    """Turns the events of a run into timeline `marks`, in chronological order.
 
-    membership, incidents: must receive each event first.
-    outcome_texts: in place of `PeerWords.outcomes`.  Outcomes without a text get no mark: a log,
-    for example, does not contain the reason of a timeout.
+    `membership` and `incidents` must receive each event before this builder does.
+
+    `outcome_texts` replaces `PeerWords.outcomes`, the phrases for operations that do not succeed.
+    An outcome without a phrase gets no mark. This suits a log file, which does not show why an
+    operation timed out.
     """
 
     def __init__(
@@ -134,13 +144,13 @@ class MarkBuilder:
             self._words = self._words._replace(outcomes=outcome_texts)
         self._suspected = _PeerSet()
         self._gone = _PeerSet()
-        #: By kind of operation and of mark, in this tick: the operations that get a mark.
+        #: The current tick's operations that get a mark, by kind of operation and kind of mark.
         self._operations: dict[tuple[str, MarkKind], list[OperationStarted | OperationEnded]]
         self._operations = defaultdict(list)
-        self._requests: dict[int, str] = {}  # of a workload, by transaction, while they run
-        self._over: list[int] = []  # transactions that ended in this tick
-        self._of_peers: dict[int, Incident] = {}  # by the index of its mark, in this tick
-        self._ended: tuple[Mark, LastingFault] | None = None  # the last
+        self._requests: dict[int, str] = {}  # The lines of running requests, by transaction.
+        self._over: list[int] = []  # The transactions that ended in this tick.
+        self._of_peers: dict[int, Incident] = {}  # This tick's incidents, by index of their mark.
+        self._ended: tuple[Mark, LastingFault] | None = None  # The fault that ended last.
         self.handlers: dict[type[Any], Callable[[Any], None]] = {
             RunStarted: self._run_started,
             NodeFailed: self._node_failed,
@@ -159,12 +169,13 @@ class MarkBuilder:
         }
 
     def on_event(self, event: AnyEvent) -> None:
-        """Process `event`."""
+        """Add the marks for `event`. Marks for operations are added at the end of their tick."""
         if handler := self.handlers.get(type(event)):
             handler(event)
 
     def _run_started(self, event: RunStarted) -> None:
-        if "NODE" in event.scenario.upper():  # else the store's words save reading the scenario
+        # Without a user's node, the default words apply, so we need not parse the scenario.
+        if "NODE" in event.scenario.upper():
             self._words = parse_scenario(event.scenario, event.name).capabilities.words
 
     # --- peers -----------------------------------------------------------------------------------
@@ -193,7 +204,7 @@ class MarkBuilder:
     def _node_failed(self, event: NodeFailed) -> None:
         brief = f"Peer {event.peer} raised an exception in {event.handler}."
         if event.limit:
-            if self._is_stopped:  # all peers report the same stop
+            if self._is_stopped:  # All peers report the same stop, so we mark only the first.
                 return
             self._is_stopped, brief = True, event.brief
         self.marks.append(
@@ -262,14 +273,14 @@ class MarkBuilder:
         if self._ended is not None:
             mark, before = self._ended
             if mark is self.marks[-1] and mark.tick == event.tick and fault.replaces(before):
-                self.marks.pop()  # this one replaces it
+                self.marks.pop()  # The new fault replaces the old one, so one mark is enough.
         self._fault(event.tick, "fault-began", fault, fault.says)
 
     def _fault_ended(self, event: FaultEnded) -> None:
         fault = event.fault
         assert isinstance(fault, LastingFault)
         if isinstance(fault, StepCrash) and self._incidents.absence(fault.sender, event.tick + 1):
-            return  # the mark of the crash says it all
+            return  # The crash already has a mark.
         self._fault(event.tick, "fault-ended", fault, fault.ended)
         self._ended = self.marks[-1], fault
 
@@ -315,7 +326,7 @@ class MarkBuilder:
 
 
 def _why_detected(event: MembersSuspected | MembersRemoved, index: int) -> str:
-    """Return the query about one of the suspicions or removals of an event."""
+    """Return the `/why` query string for the suspicion or removal at `index` in `event`."""
     member, observer = event.members[index], event.observers[index]
     if isinstance(event, MembersRemoved):
         return why_removed(member, observer, event.tick)
@@ -329,17 +340,15 @@ class _PeerSet:
         self._bits = np.zeros(0, bool)
 
     def of(self, peers: NDArray[np.int64]) -> NDArray[np.bool_]:
-        """Return for each of `peers` whether it is in the set."""
+        """Return a boolean array that shows which of `peers` are in the set."""
         self._make_room(peers)
         return self._bits[peers]
 
     def add(self, peers: NDArray[np.int64]) -> None:
-        """Add all `peers`."""
         self._make_room(peers)
         self._bits[peers] = True
 
     def discard(self, peer: int) -> None:
-        """Remove `peer`."""
         self._bits[peer : peer + 1] = False
 
     def _make_room(self, peers: NDArray[np.int64]) -> None:

@@ -1,6 +1,7 @@
-"""Measures: the numbers that a sweep keeps of each run.
+"""Measures: classes that compute numbers about a run, such as the time to detect a crash.
 
-docs/tutorials/measure.md shows how to write one in a notebook.
+A sweep runs many seeds and settings, and puts these numbers in a table. docs/tutorials/measure.md
+shows how to write a measure in a notebook.
 """
 
 import json
@@ -42,10 +43,14 @@ Numbers = Mapping[str, int | float | None]
 
 
 class Measure:
-    """Receives the events of one run of `scenario`, and returns numbers at its end.
+    """Base class of measures, which receive the events of one run and return numbers at its end.
 
-    needs_messages: include events about single messages; runs then take several times as long.
-    why_empty: columns, each with a clause that a sweep tells if it is None in all runs.
+    Subclasses implement `on_event` and `result`, and may set these class attributes:
+
+    needs_messages: Set this to receive events about individual messages. Runs then take several
+    times as long.
+    why_empty: Pairs of a column and a reason. A sweep shows the reason if the column is None in all
+    runs.
     """
 
     needs_messages: ClassVar[bool] = False
@@ -53,7 +58,8 @@ class Measure:
 
     def __init_subclass__(cls) -> None:
         link_method_names(cls, old="see", new="on_event")
-        # Its `__init__` need not call ours.  A class that is never used may have any methods.
+        # We use `__new__` because a subclass need not call `super().__init__`. This also delays the
+        # error about an invalid method until the class is used.
         if _find_deferred_method(cls) or own_copies(own_members(cls, Measure)):
             cls.__new__ = staticmethod(_with_own_copies)  # type: ignore[method-assign,assignment]
 
@@ -61,11 +67,11 @@ class Measure:
         self.scenario = scenario
 
     def on_event(self, event: AnyEvent) -> None:
-        """Handle `event`."""
+        """Process the next event of the run. Subclasses must implement this."""
         raise NotImplementedError
 
     def result(self) -> Numbers:
-        """Return numbers by name, each a column of the sweep; None: there is nothing to measure."""
+        """Return the measured numbers by column name, with None if there was nothing to measure."""
         raise NotImplementedError
 
 
@@ -78,9 +84,9 @@ def _find_deferred_method(cls: type[Measure]) -> str | None:
 
 
 def _with_own_copies(cls: type[Measure], *_: object, **__: object) -> Measure:
-    """Return a measure for one run, with its own copy of the lists and the like in its class.
+    """Create a measure that has its own copy of each mutable class attribute, such as a list.
 
-    Raises `TypeError` if one of its methods would never run.
+    Raises `TypeError` if one of its methods would never run because it uses `async` or `yield`.
     """
     if name := _find_deferred_method(cls):
         raise TypeError(never_runs(f"{cls.__name__}.{name}"))
@@ -101,12 +107,13 @@ _NO_LISTS = "no peer has listed another one"
 
 
 class detection(Measure):
-    """Ticks until crashes are detected.
+    """Measures how many ticks the peers need to detect a crash.
 
-    suspected: mean until the first live peer suspects the crashed one.
-    removed: mean until the last one has removed it.
-    missed: number of crashes after which some peer never removed it.
-    first_seconds, all_seconds: for a program, mean until the first and the last peer removed it.
+    suspected: The mean time until the first live peer suspects the crashed peer.
+    removed: The mean time until the last live peer has removed it.
+    missed: The number of crashes after which some peer never removed the crashed peer.
+    first_seconds, all_seconds: The mean time in seconds until the first and the last removal. Only
+    for peers that are ordinary programs.
     """
 
     why_empty = (
@@ -119,26 +126,27 @@ class detection(Measure):
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(scenario)
         self._membership = MembershipMatrix()
-        self._crashed: dict[int, int] = {}  # tick of the crash by peer, while others list it
-        self._suspected: dict[tuple[int, int], int] = {}  # after how many ticks, by peer and crash
-        self._last_removal: dict[int, int] = {}  # after how many ticks, by peer in `_crashed`
+        self._crashed: dict[int, int] = {}  # The crash tick of each peer that is still listed.
+        # The ticks until the first suspicion, by (peer, crash tick).
+        self._suspected: dict[tuple[int, int], int] = {}
+        self._last_removal: dict[int, int] = {}  # The ticks from each crash to its latest removal.
         self._removed: list[int] = []
         self._first_removed: list[int] = []
         self._missed, self._has_lists = 0, False
 
     def on_event(self, event: AnyEvent) -> None:
-        """Follow which peers suspect and list crashed ones."""
+        """Track when crashed peers are suspected and removed."""
         if type(event) not in self._membership.handlers:
             return
         self._membership.on_event(event)
         self._has_lists = self._has_lists or _lists_another(event)
         match event:
             case PeerStarted(peer=peer) if self._crashed.pop(peer, None) is not None:
-                self._missed += 1  # it is back before all others had removed it
+                self._missed += 1  # The peer is back before all others have removed it.
             case PeerFailed(peer=peer):
                 self._crashed[peer] = event.tick
                 self._last_removal.pop(peer, None)
-                self._close()  # it may have been the last one that listed others
+                self._close()  # It may have been the last peer that listed another crashed peer.
             case PeerLeft():
                 self._close()
             case MembersSuspected():
@@ -156,14 +164,15 @@ class detection(Measure):
                 pass
 
     def _close(self) -> None:
+        """Finish the measurement of each crashed peer that no live peer lists any more."""
         unlisted = self._membership.unlisted_members()
         for peer in [peer for peer in self._crashed if unlisted[peer - 1]]:
             del self._crashed[peer]
-            if peer in self._last_removal:  # otherwise no peer was left to detect the crash
+            if peer in self._last_removal:  # Otherwise no peer was left to detect the crash.
                 self._removed.append(self._last_removal.pop(peer))
 
     def result(self) -> Numbers:
-        """Return the averages."""
+        """Return the mean detection times and the number of missed crashes."""
         numbers = {
             "suspected": _mean(self._suspected.values()),
             "removed": _mean(self._removed),
@@ -177,9 +186,12 @@ class detection(Measure):
 
 
 class false_alarms(Measure):
-    """Live peers that others suspect or remove.
+    """Counts how often a live peer is wrongly suspected or removed.
 
-    false_suspicions, false_removals: how often; not those that concern a peer before its restart.
+    Alarms shortly after a peer's restart are not counted, because its crash may have caused them.
+
+    false_suspicions: The number of times that a peer suspected a live member.
+    false_removals: The number of times that a peer removed a live member.
     """
 
     why_empty = _because(_NO_LISTS, "false_suspicions", "false_removals")
@@ -188,7 +200,7 @@ class false_alarms(Measure):
         super().__init__(scenario)
         self._membership = MembershipMatrix()
         self._counts, self._has_lists = Counter[type](), False
-        self._started: dict[int, float] = {}  # last restart of each peer
+        self._started: dict[int, float] = {}  # The tick of each peer's last restart.
 
     def on_event(self, event: AnyEvent) -> None:
         """Count suspicions and removals of live members."""
@@ -207,7 +219,7 @@ class false_alarms(Measure):
             )
 
     def result(self) -> Numbers:
-        """Return both counts."""
+        """Return the numbers of false suspicions and removals, or None if there are no lists."""
         counts = {
             "false_suspicions": self._counts[MembersSuspected],
             "false_removals": self._counts[MembersRemoved],
@@ -216,9 +228,10 @@ class false_alarms(Measure):
 
 
 class messages(Measure):
-    """Messages sent.
+    """Counts the messages of a run.
 
-    messages: all; lost: those of them lost by chance or cut off.
+    messages: The number of messages sent, including lost ones.
+    lost: The number of messages that were lost at random or on a cut link.
     """
 
     def __init__(self, scenario: Scenario) -> None:
@@ -226,23 +239,27 @@ class messages(Measure):
         self._sent = self._lost = 0
 
     def on_event(self, event: AnyEvent) -> None:
-        """Add up the counts of every tick."""
+        """Add the message counts at the end of each tick."""
         if isinstance(event, TickEnded):
             self._sent += event.sent + event.lost
             self._lost += event.lost
 
     def result(self) -> Numbers:
-        """Return both counts."""
+        """Return the numbers of sent and lost messages."""
         return {"messages": self._sent, "lost": self._lost}
 
 
 class traffic(Measure):
-    """Bytes sent, including lost messages.
+    """Measures the bytes sent, including those of lost messages.
 
-    membership_bytes: 8 for each heartbeat, as in the gossip paper.
-    store_bytes: 8 for each message, and for each key in it 8 and its letters, without values.
-    bytes: for a program, in their place, the data of all its packets without headers.
-    bytes_per_second: that of one running peer, once the group has had the time to form.
+    Peers that are ordinary programs get the last two columns instead of the first two.
+
+    membership_bytes: 8 bytes per heartbeat, as in the gossip paper.
+    store_bytes: 8 bytes per message, plus 8 bytes and the key's length for each key in it. Values
+    are not counted.
+    bytes: The payload of all packets, without headers.
+    bytes_per_second: The mean payload rate of one running peer, after the group has had time to
+    form.
     """
 
     needs_messages = True
@@ -256,10 +273,10 @@ class traffic(Measure):
         self._membership = MembershipMatrix()
         self._lists = {kind.name for kind in PROTOCOLS[scenario.membership].kinds if kind.is_list}
         self._membership_bytes = self._store_bytes = self._bytes = 0
-        self._steady_bytes = self._steady_turns = 0  # from `settle_ticks` on
+        self._steady_bytes = self._steady_turns = 0  # Counted from `settle_ticks` on.
 
     def on_event(self, event: AnyEvent) -> None:
-        """Add the bytes of all messages; a list has no heartbeats of suspected members."""
+        """Add the bytes of the messages in `event`. Gossiped lists omit suspected members."""
         self._membership.on_event(event)
         is_steady = event.tick >= self.scenario.capabilities.settle_ticks
         if isinstance(event, BytesSent):
@@ -280,7 +297,7 @@ class traffic(Measure):
         )
 
     def result(self) -> Numbers:
-        """Return both sums; none for a user's node, whose messages have no known size."""
+        """Return the byte counts, which are None if the size of the messages is unknown."""
         if not self.scenario.capabilities.has_message_sizes:
             return {"membership_bytes": None, "store_bytes": None}
         if tick_ms := self.scenario.capabilities.tick_ms:
@@ -291,9 +308,12 @@ class traffic(Measure):
 
 
 class balance(Measure):
-    """Distribution of the copies of keys at the end, without deleted keys.
+    """Measures how evenly the copies of keys are spread over the live members at the end.
 
-    most, least: copies of the live members with the most and the fewest, as multiples of the mean.
+    Deleted keys are not counted.
+
+    most: The largest number of copies at one member, divided by the mean.
+    least: The smallest number of copies at one member, divided by the mean.
     """
 
     why_empty = _because("no live member has a copy of a key", "most", "least")
@@ -304,12 +324,12 @@ class balance(Measure):
         self._copies = CopyTracker(self._membership, scenario.placement)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Follow member lists and copies."""
+        """Track the live members and the copies that they hold."""
         self._membership.on_event(event)
         self._copies.on_event(event)
 
     def result(self) -> Numbers:
-        """Return the extremes."""
+        """Return the highest and the lowest number of copies per member, relative to the mean."""
         peers = self._membership.live_members().nonzero()[0] + 1
         held = Counter(
             peer
@@ -326,11 +346,12 @@ class balance(Measure):
 
 
 class outcomes(Measure):
-    """Outcomes of client operations.
+    """Counts client operations by outcome, and measures their latency.
 
-    success, failure, timeout: number of operations.
-    unanswered: those whose coordinator went down, or that the run ended first.
-    latency: mean ticks until a success.
+    success, failure, timeout: The number of operations with that outcome.
+    unanswered: The number of operations whose coordinator went down, or that were still running at
+    the end.
+    latency: The mean duration of successful operations, in ticks.
     """
 
     why_empty = _because("no operation has succeeded", "latency")
@@ -342,7 +363,7 @@ class outcomes(Measure):
         self._latencies: list[int] = []
 
     def on_event(self, event: AnyEvent) -> None:
-        """Count beginnings and ends."""
+        """Record the start or the end of a client operation."""
         if isinstance(event, OperationStarted):
             self._started[event.transaction] = event.tick
         elif isinstance(event, OperationEnded):
@@ -352,20 +373,22 @@ class outcomes(Measure):
                 self._latencies.append(event.tick - begun)
 
     def result(self) -> Numbers:
-        """Return the counts and the latency."""
+        """Return the number of operations per outcome, and the mean latency in ticks."""
         ends = {end: self._ended[end] for end in ("success", "failure", "timeout")}
         unanswered = self._ended["lost"] + len(self._started)
         return ends | {"unanswered": unanswered, "latency": _mean(self._latencies)}
 
 
 class hops(Measure):
-    """Lengths of the chains of messages that operations need.
+    """Measures how many network hops client operations need.
 
-    A chain is messages of one operation, each sent by the peer that the one before had reached.
-    What a peer sends to itself is no hop, nor is what it sends for no client, such as a heartbeat.
+    The hops of an operation are the length of its longest chain of messages that arrived before the
+    answer. In a chain, each message is sent by the receiver of the previous one. Messages from a
+    peer to itself do not count. Neither do messages that belong to no operation, such as
+    heartbeats.
 
-    hops, most_hops: mean and maximum over the answered operations of the longest chain that had
-    arrived by the answer.
+    hops: The mean over all answered operations.
+    most_hops: The maximum over all answered operations.
     """
 
     needs_messages = True
@@ -375,18 +398,19 @@ class hops(Measure):
 
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(scenario)
-        #: By running operation and peer, the longest chain that has arrived there.
+        #: For each running operation, the length of the longest chain that has reached each peer.
         self._reached: dict[int, Counter[int]] = {}
-        #: By tick of sending and number: operation, target and length of a chain on its way.
+        #: Maps (send tick, message number) to (operation, target, chain length) while in flight.
         self._sent: dict[tuple[int, int], tuple[int, int, int]] = {}
         self._due: dict[int, set[tuple[int, int]]] = defaultdict(set)
-        self._events: list[MessagesSent | OperationEnded] = []  # they wait for the tick's arrivals
+        # These events are processed at the end of the tick, after its arrivals.
+        self._events: list[MessagesSent | OperationEnded] = []
         self._down: set[int] = set()
         self._lengths: list[int] = []
         self._has_lineage = False
 
     def on_event(self, event: AnyEvent) -> None:
-        """Follow the messages of operations."""
+        """Track the messages that belong to client operations."""
         match event:
             case OperationStarted():
                 self._reached[event.transaction] = Counter()
@@ -430,18 +454,19 @@ class hops(Measure):
                     self._due[event.arrivals[number]].add((event.tick, number))
 
     def result(self) -> Numbers:
-        """Return the mean and the maximum."""
+        """Return the mean and the maximum number of hops per answered operation."""
         lengths = self._lengths if self._has_lineage else []
         return {"hops": _mean(lengths), "most_hops": max(lengths, default=None)}
 
 
 class staleness(Measure):
-    """Reads that miss the newest acknowledged write.
+    """Counts reads that return an older value than the newest acknowledged write.
 
-    reads: answered reads of keys with an acknowledged write.
-    stale: those that returned an older value.  The built-in store has versions; for other peers,
-    a write is older if it had ended before the other one began.
-    Both are None for a workload other than `lin-kv`.
+    The built-in store orders writes by version. For other peers, a write is older than another if
+    it ended before the other began. Both columns are None for a workload other than `lin-kv`.
+
+    reads: The number of answered reads of keys that had an acknowledged write.
+    stale: The number of those reads that returned an older value.
     """
 
     why_empty = _because("the workload is not lin-kv", "reads", "stale")
@@ -450,11 +475,11 @@ class staleness(Measure):
         super().__init__(scenario)
         self._writes = _Versions() if scenario.capabilities.has_versions else _Intervals(scenario)
         self._applies = scenario.workload is None or issubclass(scenario.workload.cls, LinKv)
-        self._expected: dict[int, Any] = {}  # by the transaction of a read
+        self._expected: dict[int, Any] = {}  # The newest acknowledged write when each read began.
         self._reads = self._stale = 0
 
     def on_event(self, event: AnyEvent) -> None:
-        """Compare what a read returns with what had been confirmed when it began."""
+        """Compare each read's result with the newest write acknowledged before the read began."""
         self._writes.on_event(event)
         match event:
             case OperationStarted(key=key) if not event.writes and key in self._writes.confirmed:
@@ -463,7 +488,8 @@ class staleness(Measure):
                 read in self._expected
             ):
                 found = event.value if event.outcome == "success" else None
-                if found and self.scenario.workload:  # its answers are JSON, and its lines are not
+                # A workload's answers are JSON, but the values in its requests are plain text.
+                if found and self.scenario.workload:
                     found = as_text(json.loads(found))
                 self._reads += 1
                 self._stale += self._writes.is_older(event.key, found, self._expected.pop(read))
@@ -471,13 +497,13 @@ class staleness(Measure):
                 pass
 
     def result(self) -> Numbers:
-        """Return both counts."""
+        """Return the numbers of reads and of stale reads, or None if the workload does not fit."""
         counts = {"reads": self._reads, "stale": self._stale}
         return counts if self._applies else dict.fromkeys(counts)
 
 
 class _Versions:
-    """Orders writes by their versions; `confirmed` has by key the newest acknowledged one."""
+    """Orders writes by version. `confirmed` maps each key to its newest acknowledged version."""
 
     def __init__(self) -> None:
         self.confirmed: dict[str, Version] = {}
@@ -487,10 +513,12 @@ class _Versions:
     def on_event(self, event: AnyEvent) -> None:
         match event:
             case CopyStored(key=key, value=value, version=version):
-                if not is_repair_version(version):  # that has the transaction of another value
+                # A repair's version carries the transaction number of another value.
+                if not is_repair_version(version):
                     self._written[version[1]] = version
                 self._newest[key, value] = max(version, self._newest.get((key, value), version))
-            # An update that was overtaken is stored nowhere; the later write stands for it.
+            # An update that a later write overtook is stored nowhere. The later write represents
+            # it.
             case OperationEnded(key=key, outcome="success") if event.transaction in self._written:
                 version = self._written[event.transaction]
                 self.confirmed[key] = max(version, self.confirmed.get(key, version))
@@ -502,9 +530,10 @@ class _Versions:
 
 
 class _Intervals:
-    """Orders writes as their clients see them; `confirmed` has by key the last acknowledged one.
+    """Orders writes by when they began and ended, for peers that have no versions.
 
-    Operations are numbered as they begin, so the number of the latest one serves as the time.
+    Operations are numbered as they begin, so the latest number serves as the clock. `confirmed`
+    maps each key to the highest number of an acknowledged write.
     """
 
     def __init__(self, scenario: Scenario) -> None:
@@ -512,7 +541,8 @@ class _Intervals:
         self._workload = scenario.workload
         self._latest = 0
         self._values: dict[int, str | None] = {}  # by transaction
-        #: By key and value, when each such write ended; one that timed out may still take effect.
+        #: For each (key, value), the end time of each write of that value. A write that timed out
+        #: keeps an infinite end time, because it may still take effect.
         self._ends: dict[tuple[str, str | None], dict[int, float]] = defaultdict(dict)
 
     def on_event(self, event: AnyEvent) -> None:
@@ -534,7 +564,8 @@ class _Intervals:
 
     def is_older(self, key: str, value: str | None, confirmed: int) -> bool:
         ends = self._ends[key, value].values()
-        # At first a key is missing, whereas a value that no client has sent has no age.
+        # "Missing" (None) is the initial state of a key, so it can be stale. A value that no client
+        # wrote cannot be stale.
         return (value is None or bool(ends)) and all(end < confirmed for end in ends)
 
     def _written(self, write: OperationStarted) -> str | None:
@@ -548,9 +579,9 @@ def _mean(values: Iterable[int]) -> float | None:
     return sum(found) / len(found) if found else None
 
 
-#: Raise the revision of a measure when its numbers change, or resumed sweeps keep the old ones.
+#: Increase a measure's revision when its results change. Otherwise resumed sweeps keep old results.
 REVISIONS: dict[type, int] = {
     balance: 2, detection: 3, false_alarms: 3, messages: 2, staleness: 2, traffic: 2,
 }  # fmt: skip
-#: Measured where two runs are compared.
+#: The measures that are shown when two runs are compared.
 COMPARED = (detection, false_alarms, messages, outcomes)

@@ -1,7 +1,7 @@
-"""Actual state and local views of all peers: who is up, and who lists and suspects whom.
+"""Track which peers are up, and which members each peer lists and suspects.
 
-Matrices have a row for each observer and a column for each member, peer p at index p - 1.  Rows of
-peers that are down are empty, so a sum over a whole matrix is a sum over live peers.
+The matrices have a row for each observing peer and a column for each member, with peer p at index p
+- 1. The rows of peers that are down are empty, so a sum over a matrix covers only live peers.
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -29,17 +29,18 @@ from ringscope.protocol.ring import peer_positions
 PeerIndexes: TypeAlias = NDArray[np.intp]
 RingHashes: TypeAlias = NDArray[np.uint64]
 
-#: Entries of an event that are processed together.  If thousands of peers join in one tick there
-#: are millions, which would need too much memory.
+#: The number of entries of an event that are processed at once. If thousands of peers join in one
+#: tick, an event has millions of entries, which would need too much memory.
 _BATCH = 1 << 20
 
 
 class RingViews(NamedTuple):
-    """The rings of the live members, which are equal if their hashes are.
+    """A hash of each live member's view of the ring, to check quickly whether the views agree.
 
-    members: peer p as p - 1.
-    numbers: hash of each member's ring.
-    expected: hash of the ring of all live members.
+    Attributes:
+        members: The live members as zero-based indexes.
+        numbers: The hash of each member's view, in the same order.
+        expected: The hash of the correct view, which contains exactly the live members.
     """
 
     members: Sequence[int]
@@ -48,22 +49,28 @@ class RingViews(NamedTuple):
 
 
 class MembershipMatrix:
-    """The actual state of each peer, and the member lists of live ones; grows when peers join.
+    """Tracks the true state of each peer, and the member list of each running peer.
 
-    up, leaving: by peer.
-    listed, suspected: by observer and member.
-    changes: number of events so far that may have changed any of these.
+    The arrays have peer p at index p - 1, and grow when peers join.
+
+    Attributes:
+        up: Whether each peer is running.
+        leaving: Whether each peer has announced that it leaves.
+        listed: `listed[observer, member]` is true if the observer has the member in its list.
+        suspected: `suspected[observer, member]` is true if the observer suspects the member.
+        changes: The number of events so far that may have changed these arrays.
     """
 
     def __init__(self) -> None:
         self.changes = 0
         self.up: NDArray[np.bool_] = np.zeros(0, bool)
         self.leaving: NDArray[np.bool_] = np.zeros(0, bool)
-        # By observer: the weights of all members that it lists, combined by exclusive or.
+        # Each peer has a hash, its weight. An observer's digest is the XOR of the weights of the
+        # members that it lists.
         self._weights: RingHashes = np.zeros(0, np.uint64)
         self._digests: RingHashes = np.zeros(0, np.uint64)
         self._rings = RingViews((), (), 0)
-        self._rings_as_of = 0  # value of `changes` when `_rings` was computed
+        self._rings_as_of = 0  # The value of `changes` when `_rings` was computed.
         self.listed: NDArray[np.bool_] = np.zeros((0, 0), bool)
         self.suspected: NDArray[np.bool_] = np.zeros((0, 0), bool)
         self._member: NDArray[np.bool_] = np.zeros(0, bool)
@@ -83,14 +90,14 @@ class MembershipMatrix:
         self.handlers = dict.fromkeys(self._folds, self.on_event)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Process `event`."""
+        """Update the peers' states and member lists from `event`."""
         if fold := self._folds.get(type(event)):
             fold(event)
             self.changes += 1
             self._stale = True
 
     def counts(self) -> tuple[int, int, int]:
-        """Return the numbers of members, of entries in their lists, and of suspected entries."""
+        """Return the numbers of running members, member list entries, and suspected entries."""
         if self._stale:
             self._counts = (
                 int(np.count_nonzero(self._member)),
@@ -101,7 +108,7 @@ class MembershipMatrix:
         return self._counts
 
     def unlisted_members(self) -> NDArray[np.bool_]:
-        """Return by peer (p at index p - 1) whether no other live peer lists it."""
+        """Return a boolean array that is true at index p - 1 if no other live peer lists peer p."""
         listed: NDArray[np.bool_] = np.logical_or.reduce(self.listed, axis=0)
         return ~listed
 
@@ -114,12 +121,15 @@ class MembershipMatrix:
         return peer <= len(self._member) and bool(self._member[peer - 1])
 
     def live_members(self) -> NDArray[np.bool_]:
-        """Return by peer (p at index p - 1) whether it is up, has joined, and is not leaving."""
+        """Return a boolean array that is true at index p - 1 if peer p is a live member.
+
+        A live member is up, has joined, and is not leaving.
+        """
         live: NDArray[np.bool_] = self._member & ~self.leaving
         return live
 
     def rings(self) -> RingViews:
-        """Return the rings of the live members."""
+        """Return a hash of each live member's view of the ring, and of the correct view."""
         if self._rings_as_of != self.changes:
             self._rings_as_of = self.changes
             members = self.live_members().nonzero()[0]
@@ -156,7 +166,8 @@ class MembershipMatrix:
 
     def _joined(self, event: MembersJoined) -> None:
         if len(event.members) == 1 and (peer := event.members[0]) == event.observers[0]:
-            self._grow(peer)  # as at each start, where arrays would take far longer
+            # A peer lists itself at each start, and NumPy would be much slower for this case.
+            self._grow(peer)
             self._member[peer - 1] = True
             return
         for observers, members in self._pairs(event):
@@ -177,11 +188,11 @@ class MembershipMatrix:
             self.suspected[observers, members] = False
 
     def _pairs(self, event: MembershipEvent) -> Iterator[tuple[PeerIndexes, PeerIndexes]]:
-        """Yield observers and members, numbered from 0, in batches."""
+        """Yield the event's (observers, members) in batches, as arrays of zero-based indexes."""
         for first in range(0, len(event.observers), _BATCH):
             columns = event.observers[first : first + _BATCH], event.members[first : first + _BATCH]
             pairs = np.array(columns, np.intp) - 1
-            is_short = pairs.size < 100  # below this a Python loop is faster than calling numpy
+            is_short = pairs.size < 100  # For so few entries, Python is faster than NumPy.
             self._grow(int(max(*columns[0], *columns[1]) if is_short else pairs.max() + 1))
             yield pairs[0], pairs[1]
 
@@ -195,7 +206,11 @@ def list_members(
     weights: RingHashes,
     digests: RingHashes,
 ) -> None:
-    """Set whether each of these observers lists the member at the same index."""
+    """Set `listed[observer, member]` to `lists` for each pair from `observers` and `members`.
+
+    Pairs of a peer and itself are skipped. Each observer's entry in `digests` is kept equal to the
+    XOR of the `weights` of the members that it lists.
+    """
     for place in range(len(observers)):
         observer, member = observers[place], members[place]
         if observer != member and listed[observer, member] != lists:

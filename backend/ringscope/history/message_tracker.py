@@ -1,4 +1,4 @@
-"""Single messages of a run: their fates, and queries for them."""
+"""Track individual messages from sending to delivery, and answer queries about them."""
 
 import re
 from collections import defaultdict
@@ -29,20 +29,23 @@ _LETTERS: dict[Layer, str] = {"membership": "m", "store": "s"}
 _LAYERS: dict[str, Layer] = {letter: layer for layer, letter in _LETTERS.items()}
 _ID = re.compile(r"([0-9]{1,9})([ms])([0-9]{1,9})(?:\+([1-9][0-9]{0,3}))?")
 
-#: Position of a message in the event stream: layer, tick in which it was sent, number.
+#: Identifies a message in the event stream by its layer, send tick and number within that tick.
 EventPosition: TypeAlias = tuple[str, int, int]
-#: By transaction.
+#: The start events of client operations, by transaction number.
 Operations: TypeAlias = Mapping[int, OperationStarted]
 
 
 class TracedMessage(msgspec.Struct, gc=False):
-    """A message that was sent in `tick`; for its `id` see `MessageWindow`.
+    """One message that was sent in `tick`, with its delivery outcome.
 
-    number: index among the messages of its layer in that tick.
-    arrival: tick in which it reaches its target; None: never, or not known yet.
-    keys: empty for a reply, since its operation has the key.
-    original: number of the message that it is a duplicate of, else its own.
-    waits_since: tick in which it reached a target that took no turn; None: it did not wait there.
+    Attributes:
+        id: A name such as `100m5`. `MessageWindow` describes the format.
+        number: The index among the messages of its layer in that tick.
+        fate: The delivery outcome: `IN_FLIGHT`, `LOST`, `CUT` or `HELD`.
+        arrival: The tick in which it reaches its target, or None if never or not known yet.
+        keys: The keys in the message. It is empty for a reply, whose operation has the key.
+        original: For a duplicate, the `number` of the original. Otherwise its own `number`.
+        waits_since: The tick in which it began to wait at a paused or slow target, if it did.
     """
 
     id: str
@@ -61,34 +64,37 @@ class TracedMessage(msgspec.Struct, gc=False):
 
     @property
     def is_copy(self) -> bool:
-        """Whether the network duplicated another message."""
+        """Whether this message is a duplicate that the network made of another message."""
         return self.original != self.number
 
     @property
     def is_lost(self) -> bool:
-        """Whether it can never arrive."""
+        """Whether the message was lost at random or on a cut link."""
         return self.fate in (LOST, CUT)
 
     @property
     def fate_text(self) -> str:
-        """Its fate in words, if it did not arrive in time."""
+        """The reason why the message did not arrive in time, such as "lost" or "held back".
+
+        It is only meaningful for a message that did not arrive in time.
+        """
         if self.is_lost:
             return "lost" if self.fate == LOST else "cut off"
         return "sent too late" if self.arrival == self.tick + 1 else "held back"
 
     @property
     def position(self) -> EventPosition:
-        """Its position in the event stream."""
+        """The tuple (layer, send tick, number), which identifies the message in a run."""
         return self.layer, self.tick, self.number
 
     def keys_concerned(self, operations: Operations) -> Sequence[str]:
-        """Return its keys, or the key of its operation if it has none."""
+        """Return the message's keys or, if it has none, the key of its client operation."""
         operation = None if self.keys else operations.get(self.transaction)
         return self.keys if operation is None else (operation.key,)
 
 
 def traced_message(event: MessagesSent, number: int) -> TracedMessage:
-    """Return message `number` of `event`."""
+    """Build a `TracedMessage` from the message at index `number` in `event`."""
     arrival = event.arrivals[number]
     original, name = _origin(event, number) if event.copies else (number, str(number))
     return TracedMessage(
@@ -108,7 +114,7 @@ def traced_message(event: MessagesSent, number: int) -> TracedMessage:
 
 
 def _origin(event: MessagesSent, number: int) -> tuple[int, str]:
-    """Return the number of the original, and the last part of the id, such as `5+1`."""
+    """Return the original message's number, and the id's suffix: `5`, or `5+1` for a copy."""
     copy = number - (len(event.kinds) - len(event.copies))
     if copy < 0:
         return number, str(number)
@@ -117,7 +123,7 @@ def _origin(event: MessagesSent, number: int) -> tuple[int, str]:
 
 
 def parse_id(text: str) -> tuple[int, Layer]:
-    """Return tick and layer of a message id; raises ValueError if it is not one."""
+    """Return the tick and layer of a message id such as `100m5`. Raises `ValueError` if invalid."""
     found = _ID.fullmatch(text)
     if found is None:
         raise ValueError(f"{text[:40]!r} is not the id of a message; ids look like 100m5 or 100s5")
@@ -128,9 +134,9 @@ def parse_id(text: str) -> tuple[int, Layer]:
 
 
 class TickMessages(NamedTuple):
-    """The messages sent in a tick, and those that reached their targets in it.
+    """The messages that were sent in one tick, and those that reached their targets in it.
 
-    received: the target was up; undelivered: it was down.
+    An arriving message is in `received` if its target was up, and in `undelivered` otherwise.
     """
 
     sent: list[TracedMessage]
@@ -144,15 +150,15 @@ def all_message_numbers(event: MessagesSent) -> Iterable[int]:
 
 
 def on_layer(layer: Layer) -> Callable[[MessagesSent], Iterable[int]]:
-    """Return a function for `MessageTracker` that selects all messages of one layer."""
+    """Return a `select` function for `MessageTracker` that selects all messages of `layer`."""
     return lambda event: all_message_numbers(event) if event.layer == layer else ()
 
 
 class MessageTracker:
-    """Tracks messages from sending to arrival; receives every tick, with events about messages.
+    """Tracks messages from sending to arrival.
 
-    select: returns the numbers of the messages to track.
-    in_flight: tracked messages that may still arrive.
+    Call `on_tick` for every tick of a run that has message tracing enabled. `select` returns the
+    indexes of the messages to track in an event. `in_flight` holds those that may still arrive.
     """
 
     def __init__(
@@ -175,7 +181,8 @@ class MessageTracker:
             for number in self._select(event)
         ]
         for message in sent:
-            if message.arrival == tick.number:  # see `CourseNet`
+            # `CourseNet` can deliver a message in the tick in which it is sent.
+            if message.arrival == tick.number:
                 (received if tick.peers_up[message.target - 1] else undelivered).append(message)
             elif not message.is_lost:
                 self.in_flight[position := message.position] = message
@@ -184,7 +191,10 @@ class MessageTracker:
         return TickMessages(sent, received, undelivered)
 
     def _arrivals(self, tick: ComputedTick) -> Iterator[TracedMessage]:
-        """Yield messages that are due and not held back now, and held ones that are released."""
+        """Yield the messages that arrive in `tick`, and remove them from `in_flight`.
+
+        These are the messages that are due and not held back, and those that are released.
+        """
         due = self._due.pop(tick.number, {})
         for event in tick.traffic:
             if type(event) is MessagesHeld:
@@ -207,18 +217,21 @@ def _positions(event: MessagesHeld | MessagesReleased) -> Iterator[EventPosition
 
 # --- queries --------------------------------------------------------------------------------------
 
-#: At most this many keys of a message are listed; queries find it by the others too.
+#: The maximum number of keys listed per message. Queries still match the other keys.
 KEYS_LISTED = 8
-#: At most this many changes are listed; a mass failure in a large cluster has a million.
+#: The maximum number of membership changes listed. A mass failure can cause a million of them.
 CHANGES_LISTED = 2_000
 
 
 class MessageQuery(msgspec.Struct, frozen=True, tag=True):
-    """Query for the messages sent in ticks `first` to `until` - 1 that match all other fields.
+    """A query for the messages sent in ticks `first` to `until` - 1.
 
-    peer: source or target.
-    key: one of its keys.
-    limit: how many messages are listed at most.
+    A message must match all filter fields that are not None.
+
+    Attributes:
+        peer: Matches the source or the target.
+        key: Matches any of the message's keys.
+        limit: The maximum number of messages to list.
     """
 
     first: int
@@ -233,7 +246,7 @@ class MessageQuery(msgspec.Struct, frozen=True, tag=True):
     limit: int = 5000
 
     def answer(self, rerun: Rerun) -> "MessageWindow":
-        """Return the matching messages."""
+        """Recompute the run with message tracing, and return the messages that match this query."""
         selection = MessageSelection(self, rerun)
         first = selection.span.start
         for tick in rerun.ticks(traced=range(first, rerun.until), since=first):
@@ -243,7 +256,7 @@ class MessageQuery(msgspec.Struct, frozen=True, tag=True):
 
 
 class MembershipChange(msgspec.Struct, frozen=True, gc=False):
-    """In `tick` peer `observer` suspects, trusts or removes peer `member`."""
+    """A change in a member list: in `tick`, `observer` suspects, trusts or removes `member`."""
 
     tick: int
     observer: int
@@ -252,20 +265,22 @@ class MembershipChange(msgspec.Struct, frozen=True, gc=False):
 
 
 class MessageWindow(msgspec.Struct, frozen=True):
-    """The messages sent in ticks `first` to `until` - 1 that match a query, in columns.
+    """The messages sent in ticks `first` to `until` - 1 that match a query.
 
-    total: number of matching messages.
-    every: if there are more than the limit, only every `every`-th is listed.
-    counts: matching messages per tick, including those that are not listed.
-    ids: `<tick sent><m or s><number>`, with m for the membership layer and s for the store; the
-    number counts the messages of that layer and tick from 0. A duplicate has the id of the original
-    followed by `+1`.
-    fates: as in the event `MessagesSent`.
-    arrivals: tick of arrival; null: never, or not yet.
-    keys: the first 8; `more_keys` is the number of others.
-    transactions: 0 if the message belongs to no operation.
-    moments: suspicions and removals in these ticks, by or of `peer` if the query has one;
-    `more_moments` is the number of those not listed.
+    The fields from `ids` to `transactions` are parallel lists with one entry per listed message.
+
+    Attributes:
+        total: The number of matching messages.
+        every: The sampling step. If too many messages match, only one in `every` is listed.
+        counts: The number of matching messages per tick, including those that are not listed.
+        ids: Names such as `100m5`: the send tick, `m` (membership) or `s` (store), and the index
+            among the messages of that layer and tick. A duplicate has the original's id plus `+1`.
+        fates: The delivery outcomes: 0 normal, 1 lost, 2 cut off, 3 held back.
+        arrivals: The arrival ticks. Null means that the message has not arrived, or never will.
+        keys: The first 8 keys of each message. `more_keys` has the number of further keys.
+        transactions: The number of each message's client operation, or 0 if it has none.
+        moments: The changes of member lists in these ticks, other than joins. If the query names a
+            `peer`, only those that involve it. `more_moments` counts the changes that did not fit.
     """
 
     first: int
@@ -287,9 +302,10 @@ class MessageWindow(msgspec.Struct, frozen=True):
 
 
 class MessageSelection:
-    """The messages that match a query, thinned out evenly if there are more than the limit.
+    """Collects the messages that match a query, tick by tick.
 
-    span: the ticks in which they were sent.
+    If there are more than the query's limit, an evenly spaced sample is kept. `span` is the range
+    of ticks in which the messages must have been sent.
     """
 
     def __init__(self, query: MessageQuery, rerun: Rerun) -> None:
@@ -305,14 +321,14 @@ class MessageSelection:
         self._more_changes = 0
 
     def on_tick(self, tick: ComputedTick) -> bool:
-        """Process the next tick, with its events about messages; return whether all is known."""
+        """Process the next traced tick, and return whether the result is complete."""
         self._keep(self._tracker.on_tick(tick).sent)
         if tick.number in self.span:
             self._add_changes(tick.events)
         return tick.number + 1 >= self.span.stop and not self._tracker.in_flight
 
     def _select(self, event: MessagesSent) -> list[int]:
-        """Return the numbers of the messages to list."""
+        """Count the matching messages in `event`, and return the indexes of those to list."""
         if event.tick not in self.span:
             return []
         matching: list[int] = self._matching(event).nonzero()[0].tolist()
@@ -322,14 +338,14 @@ class MessageSelection:
         return chosen
 
     def _keep(self, messages: list[TracedMessage]) -> None:
-        """Add selected messages; drop every second one while there are too many."""
+        """Add `messages` to the sample, and halve the sample until it fits the query's limit."""
         self._messages += messages
         while len(self._messages) > self._query.limit:
             self._messages = self._messages[::2]
             self._every *= 2
 
     def _add_changes(self, events: Iterable[AnyEvent]) -> None:
-        """Add the suspicions and removals among `events`."""
+        """Record the changes of member lists in `events` that involve the query's peer, if any."""
         for event in events:
             if type(event) not in _HOW:
                 continue
@@ -345,7 +361,7 @@ class MessageSelection:
             self._more_changes += max(0, len(pairs) - room)
 
     def window(self) -> MessageWindow:
-        """Return the answer to the query."""
+        """Return the messages collected so far as the result of the query."""
         messages = self._messages
         keys = [message.keys_concerned(self._operations) for message in messages]
         return MessageWindow(

@@ -1,13 +1,13 @@
-"""What went wrong in the code of a user's node; no command may keep silent about it."""
+"""Collect the errors in a user's node, which every command must report."""
 
 from ringscope.events import AnyEvent, InvariantViolated, NodeFailed
 from ringscope.phrasing import pluralize
 
 
 class NodeErrors:
-    """Collects the exceptions and violated invariants of a run in `events`.
+    """Collects the exceptions and invariant violations of a user's node in `events`.
 
-    stop: the one of them that has stopped the run at a limit, if any.
+    `stop` is the event that stopped the run for exceeding a limit, or None.
     """
 
     def __init__(self) -> None:
@@ -16,9 +16,9 @@ class NodeErrors:
         self.handlers = dict.fromkeys((NodeFailed, InvariantViolated), self.on_event)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Process `event`."""
+        """Record `event` if it is an exception or an invariant violation."""
         if isinstance(event, NodeFailed) and event.limit:
-            if self.stop:  # all peers report the same one
+            if self.stop:  # All peers report the same stop.
                 return
             self.stop = event
         if isinstance(event, NodeFailed | InvariantViolated):
@@ -26,7 +26,7 @@ class NodeErrors:
 
     @property
     def text(self) -> str:
-        """The first one, and how many followed; empty if there is none."""
+        """A description of the first error and the number of later ones, or "" if there is none."""
         if len(self.events) < 2:
             return "".join(event.text for event in self.events)
         stop = f" Ringscope stopped all peers at tick {self.stop.tick}." if self.stop else ""

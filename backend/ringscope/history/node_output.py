@@ -1,4 +1,4 @@
-"""What users' nodes say and print: marks for the sentences, and lines by peer and tick."""
+"""Record the output of users' nodes: timeline marks for `Node.say`, and lines for `print`."""
 
 from collections import defaultdict
 from collections.abc import Sequence
@@ -9,15 +9,15 @@ from ringscope.events import AnyEvent, NodePrinted, NodeSaid, TickEnded
 from ringscope.history.marks import Mark, new_mark
 from ringscope.phrasing import blank_unprintable, capitalize, name_peers
 
-#: Marks and lines that are kept of a run; a last one says that more follow.
+#: The maximum numbers of `say` marks and printed lines per run. A final note reports the cut-off.
 MAX_SENTENCES = 2_000
 MAX_LINES = 20_000
-#: Characters that are kept of a line.
+#: The maximum length of a printed line, in characters.
 MAX_WIDTH = 300
 
 
 class PrintedLine(msgspec.Struct, frozen=True, gc=False):
-    """A line that `peer` printed in `tick`; null: a note of Ringscope."""
+    """A line that `peer` printed in `tick`, or a note from Ringscope if `peer` is null."""
 
     tick: int
     peer: int | None
@@ -25,25 +25,27 @@ class PrintedLine(msgspec.Struct, frozen=True, gc=False):
 
 
 def quote(peers: Sequence[int], sentence: str) -> str:
-    """Return a sentence with those who say it: `Peers 2 and 3: I vote yes.`"""
+    """Prefix `sentence` with the peers that said it, as in `Peers 2 and 3: I vote yes.`"""
     return f"{capitalize(name_peers(peers))}: {blank_unprintable(sentence)}"
 
 
 class OutputTracker:
-    """Collects the printed `lines` in order of time.
+    """Collects the `lines` that nodes print, in chronological order.
 
-    marks: gets the sentences; peers that say the same in a tick share one.
+    Each sentence passed to `Node.say` adds a timeline mark to the list `marks`. Peers that say the
+    same sentence in one tick share a mark.
     """
 
     def __init__(self, marks: list[Mark]) -> None:
         self.lines: list[PrintedLine] = []
         self._marks = marks
         self._sentences = 0
-        self._said: dict[str, dict[int, None]] = defaultdict(dict)  # peers, in this tick
+        # The peers that said each sentence in the current tick.
+        self._said: dict[str, dict[int, None]] = defaultdict(dict)
         self.handlers = dict.fromkeys((NodeSaid, NodePrinted, TickEnded), self.on_event)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Process `event`."""
+        """Record a printed line or a `say` sentence. Marks are added at the end of the tick."""
         match event:
             case NodeSaid() if self._sentences <= MAX_SENTENCES:
                 self._said[event.text][event.peer] = None

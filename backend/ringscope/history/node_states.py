@@ -1,4 +1,7 @@
-"""The states of users' nodes over time: attributes with few values, such as a role."""
+"""Find the attributes of users' nodes that act as states, such as a role, and track their changes.
+
+Times in this module are snapshot numbers: time t is the state after t ticks.
+"""
 
 from bisect import bisect_right
 from collections import defaultdict
@@ -18,16 +21,16 @@ from ringscope.events import (
 )
 from ringscope.history.attributes import ROLE_ATTRIBUTES
 
-#: An attribute with more values in a run is no state.
+#: An attribute that has more different values than this in a run is not treated as a state.
 _FEW_VALUES = 6
-#: A value that is replaced sooner is a step on the way, like `candidate` before `leader`.
+#: A value that lasts fewer ticks than this is transient, like `candidate` before `leader`.
 _LASTING_TICKS = 8
-#: The most attributes that count as states.
+#: The maximum number of attributes that are treated as states.
 _MAX_STATES = 2
 
 
 class _Value(NamedTuple):
-    """A value from snapshot `time` on, at a peer that runs since snapshot `started`."""
+    """An attribute's value from `time` on. `started` is the time of the peer's latest start."""
 
     time: int
     value: AttributeValue
@@ -35,9 +38,12 @@ class _Value(NamedTuple):
 
 
 class StateChange(NamedTuple):
-    """From snapshot `time` on, attribute `name` of `peer` has a lasting `value`.
+    """A change of the attribute `name` of `peer` to a `value` that lasts for some time.
 
-    before: the lasting value before it, which ended at `since`, and those on the way.
+    Attributes:
+        time: The number of ticks after which the attribute has the new value.
+        since: The time at which the previous lasting value ended.
+        before: The previous lasting value, followed by the short-lived values in between.
     """
 
     time: int
@@ -49,9 +55,12 @@ class StateChange(NamedTuple):
 
 
 class NodeStateTracker:
-    """Collects attributes, `errors` by tick and peer, `violations`, and what the nodes have `said`.
+    """Records the attributes, errors and sentences of users' nodes. Query it after the run ends.
 
-    Query it after the run.
+    Attributes:
+        errors: The nodes' exceptions, by (tick, peer).
+        violations: The violations of invariants.
+        said: The events from calls of `Node.say`.
     """
 
     def __init__(self) -> None:
@@ -62,11 +71,11 @@ class NodeStateTracker:
         self._starts: dict[int, list[int]] = defaultdict(list)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Record `event`."""
+        """Record an attribute change, peer start, sentence, exception or invariant violation."""
         if isinstance(event, NodeChanged):
             started = self._starts[event.peer][-1]
             for name, value in event.attributes.items():
-                if name.isidentifier():  # not the size of a container
+                if name.isidentifier():  # This skips container sizes such as `len(log)`.
                     self._values[name][event.peer].append(_Value(event.tick + 1, value, started))
         elif isinstance(event, PeerStarted):
             self._starts[event.peer].append(event.tick + 1)
@@ -79,26 +88,33 @@ class NodeStateTracker:
 
     @cached_property
     def states(self) -> list[str]:
-        """The attributes that change among few values; other values only if none has words."""
+        """The names of up to two attributes that act as states, such as `role`.
+
+        A state changes among a few values. Attributes with string values are preferred, and others
+        are used only if there is no such attribute.
+        """
         values = {
             name: {one.value for some in peers.values() for one in some}
             for name, peers in self._values.items()
             if any(one.time > one.started for some in peers.values() for one in some)
         }
-        if self.said:  # its own sentences tell the rest
+        if self.said:  # The node's own sentences describe everything except its role.
             values = {name: values[name] for name in ROLE_ATTRIBUTES if name in values}
         few = [name for name, some in values.items() if 1 < len(some) <= _FEW_VALUES]
         words = [name for name in few if any(isinstance(one, str) for one in values[name])]
         return (words or [*filter(self._mostly_lasts, few)])[:_MAX_STATES]
 
     def _mostly_lasts(self, name: str) -> bool:
-        """The number of a leader does; that of the peer to ping next does not."""
+        """Return whether at least half of the attribute's values last `_LASTING_TICKS` or longer.
+
+        This is true for the id of a leader, but not for the id of the next peer to ping.
+        """
         peers = self._values[name].values()
         brief = sum(b.time - a.time < _LASTING_TICKS for some in peers for a, b in pairwise(some))
         return 2 * brief <= sum(map(len, peers))
 
     def value(self, name: str, peer: int, time: int) -> AttributeValue:
-        """Return an attribute of a running peer in a snapshot; None if it has none."""
+        """Return the attribute `name` of a running `peer` after `time` ticks, or None if unset."""
         values = self._values[name].get(peer, [])
         index = bisect_right(values, time, key=lambda one: one.time) - 1
         if index < 0 or any(values[index].time < start <= time for start in self._starts[peer]):
@@ -106,8 +122,10 @@ class NodeStateTracker:
         return values[index].value
 
     def changed_with(self, change: StateChange) -> dict[str, AttributeValue]:
-        """Return the other attributes that changed on the way, such as a term, those first that
-        are not the number of the peer.
+        """Return the new values of the other attributes that changed along with `change`.
+
+        An example is the term that increases when a peer becomes leader. Attributes whose value is
+        the peer's own number come last.
         """
         new = {
             name: value
@@ -119,7 +137,10 @@ class NodeStateTracker:
         return dict(sorted(new.items(), key=lambda one: one[1] == change.peer))
 
     def changes(self) -> list[StateChange]:
-        """Return the changes of all states in order of time; a peer's first value is none."""
+        """Return the changes of all state attributes in chronological order.
+
+        The first value after a peer's start does not count as a change.
+        """
         found = (
             one for name in self.states for p in self._values[name] for one in self._of(name, p)
         )

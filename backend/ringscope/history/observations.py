@@ -1,4 +1,4 @@
-"""What the virtual system of a program has seen in a run, such as a datagram that was cut."""
+"""Collect what the simulated operating system noticed about a program, such as a cut datagram."""
 
 from collections.abc import Sequence
 from typing import NamedTuple
@@ -7,26 +7,29 @@ from ringscope.events import NodeSaid
 
 
 class Observation(NamedTuple):
-    """The `first` time that one thing was seen at one line, and all `peers` at which it was."""
+    """Something that the simulated operating system noticed at one line of a user's program.
+
+    `first` is the event of its first occurrence, and `peers` lists all peers at which it occurred.
+    """
 
     first: NodeSaid
     peers: list[int]
 
 
 class Observations:
-    """Collects them."""
+    """Collects what the simulated operating system noticed, grouped by kind and code location."""
 
     def __init__(self) -> None:
         self._found: dict[tuple[str, str], Observation] = {}
         self.handlers = {NodeSaid: self.on_event}
 
     def on_event(self, event: object) -> None:
-        """Process `event`."""
+        """Record `event` if it reports an observation of the simulated operating system."""
         if isinstance(event, NodeSaid) and event.observed:
             one = self._found.setdefault((event.observed, event.place), Observation(event, []))
             one.peers.extend({event.peer} - {*one.peers})
 
     @property
     def all(self) -> Sequence[Observation]:
-        """In order of time."""
+        """All observations, in the order of their first occurrence."""
         return [*self._found.values()]

@@ -17,17 +17,17 @@ from ringscope.events import (
     _OperationMessagesSent,
 )
 
-#: Messages of one operation that its path has.
+#: The maximum number of messages that are recorded in an operation's `path`.
 MAX_PATH = 200
-#: The replies of at most this many operations are collected at a time. Nobody watches the single
-#: operations of a larger batch, and their replies would slow down the run.
+#: The maximum number of operations whose replies are collected at one time. Nobody inspects the
+#: individual operations of a larger batch, and collecting their replies would slow down the run.
 _MAX_FOLLOWED = 200
 #: Replies are collected for this many ticks after the end of their operation.
 _LATE_TICKS = 10
 
 
 class Hop(msgspec.Struct, frozen=True, gc=False):
-    """A message of an operation, sent in `tick`."""
+    """A message that belongs to a client operation, sent in `tick` from `source` to `target`."""
 
     tick: int
     source: int
@@ -35,7 +35,7 @@ class Hop(msgspec.Struct, frozen=True, gc=False):
 
 
 class ReplicaAnswer(msgspec.Struct, frozen=True, gc=False):
-    """A replica's answer to an operation."""
+    """Whether the replica `peer` could carry out its part of an operation in `tick`."""
 
     tick: int
     peer: int
@@ -43,14 +43,17 @@ class ReplicaAnswer(msgspec.Struct, frozen=True, gc=False):
 
 
 class OperationView(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
-    """A client operation so far; `ended` and `outcome` are null while it runs.
+    """The current state of a client operation. `ended` and `outcome` are null while it runs.
 
-    `request`, `reads`: as in `OperationStarted`; with a request, `value` is the answer.
-    `logged`: as in `OperationEnded`.
-    `path`: of a node with a `RingLayout`, the first `MAX_PATH` messages before its end.
-    `replies`: for each replica, the first message with which it has answered; the target 0 is the
-    client. Left out if the messages are not known, as in a log. `answers` are different: they say
-    what a replica did with its copy, whether or not it told any other peer.
+    Attributes:
+        value: The value written or read. If there is a `request`, it is the answer as JSON.
+        answers: What each replica did with its copy, whether or not it informed another peer.
+        request: The request line of a workload's operation, such as `write x 3`, else empty.
+        reads: Whether this is a workload's operation that changes nothing.
+        logged: For a timeout, what a student's C++ logged instead of a valid answer.
+        path: For a node with a `RingLayout`, the first 200 messages before the operation ended.
+        replies: The first reply message of each replica. Target 0 is the client. The field is left
+            out if the messages are unknown, as in the replay of a log.
     """
 
     transaction: int
@@ -71,21 +74,22 @@ class OperationView(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     path: tuple[Hop, ...] = ()
     replies: tuple[Hop, ...] | None = None
 
-    # These properties of its event read only fields that it has, too.
+    # We borrow these properties from `OperationStarted`. They read only fields that both classes
+    # have.
     writes: ClassVar[bool] = vars(OperationStarted)["writes"]
     asked: ClassVar[str] = vars(OperationStarted)["asked"]
 
 
 class OperationTracker:
-    """Collects `operations` by transaction.
+    """Collects the client operations of a run in `operations`, by transaction number.
 
-    changed: the transactions whose view has changed, in order. The caller may clear it.
+    `changed` is an ordered set of the transactions that have changed. The caller may clear it.
     """
 
     def __init__(self) -> None:
         self.operations: dict[int, OperationView] = {}
         self.changed: dict[int, None] = {}
-        #: By transaction, source and target: the kind of the first request between two peers.
+        #: For each transaction, the kind of the first request from each source to each target.
         self._requests: dict[int, dict[tuple[int, int], str]] = {}
         self._last_start = -1
         self.handlers: dict[type[Any], Callable[[Any], None]] = {
@@ -97,12 +101,12 @@ class OperationTracker:
         }
 
     def on_event(self, event: AnyEvent) -> None:
-        """Process `event`; answers and ends of unknown operations are ignored."""
+        """Update the operation that `event` belongs to, ignoring events of unknown operations."""
         if handler := self.handlers.get(type(event)):
             handler(event)
 
     def take(self, transaction: int) -> OperationView:
-        """Return an operation and forget it, so that a long run needs little memory."""
+        """Remove and return an operation, so that a long run needs little memory."""
         self.changed.pop(transaction, None)
         self._requests.pop(transaction, None)
         return self.operations.pop(transaction)
@@ -149,11 +153,11 @@ class OperationTracker:
             self._update(replace(known, ended=ended, outcome=outcome, value=value, logged=logged))
 
     def _sent(self, event: _OperationMessagesSent) -> None:
-        """Tell replies from requests.
+        """Classify each message as a request or a reply, and record each replica's first reply.
 
         A reply goes to the client, to the coordinator, or back to a peer that has sent a request.
-        In the last case it must be of another kind than the request, because the coordinator may
-        repeat a request to itself, and two replicas may send each other the same update.
+        In the last case its kind must differ from the request's, because the coordinator may repeat
+        a request to itself, and two replicas may send each other the same update.
         """
         for transaction, kind, source, target in event.messages:
             if (requests := self._requests.get(transaction)) is None:

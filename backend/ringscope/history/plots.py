@@ -1,8 +1,8 @@
-"""Plotly figures of a run's counts over time, for notebooks and REST; the page draws its own.
+"""Plotly figures of a run's counts over time, for notebooks and the REST API.
 
-Each function returns a figure as plotly's JSON, for `plotly.graph_objects.Figure`.  Backgrounds are
-transparent, and the colours can be distinguished on light and dark ones, also by colour-blind
-people.
+Each function returns plain JSON data for `plotly.graph_objects.Figure`. Backgrounds are
+transparent, and the colours work on light and dark pages and for colour-blind people. The dashboard
+draws its own plots.
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -28,14 +28,15 @@ TEMPLATE: PlotlyFigure = {
         "colorway": [BLUE, TEAL, AMBER, RED, GREY],
         "xaxis": _GRID,
         "yaxis": _GRID,
-        "legend": {"orientation": "h", "yanchor": "top", "y": -0.25},  # leaves phones some width
+        # The legend is below the plot, to save width on phones.
+        "legend": {"orientation": "h", "yanchor": "top", "y": -0.25},
         "margin": {"l": 56, "r": 16, "t": 56, "b": 40},
     }
 }
 
 
 def traffic(history: History) -> PlotlyFigure:
-    """Return messages sent, received and lost per tick, with network faults."""
+    """Plot the messages sent, received and lost per tick, with a line at each network fault."""
     series = history.series
     return _figure(
         "Messages per tick",
@@ -50,7 +51,7 @@ def traffic(history: History) -> PlotlyFigure:
 
 
 def members(history: History) -> PlotlyFigure:
-    """Return the numbers of members, and of entries listed and suspected, with crashes."""
+    """Plot the live members and the listed and suspected entries, with a line at each crash."""
     series = history.series
     listed_by = _line("listed", series.start, series.listed, BLUE)
     suspected = _line("suspected", series.start, series.suspected, AMBER, dash="dash")
@@ -67,7 +68,7 @@ def members(history: History) -> PlotlyFigure:
         "side": "right",
         "rangemode": "tozero",
         "showgrid": False,
-        "tickmode": "auto",  # whole numbers, not at the positions of the left axis
+        "tickmode": "auto",  # Use whole numbers, independent of the left axis.
         "tickformat": "d",
         "nticks": 6,
     }
@@ -75,7 +76,7 @@ def members(history: History) -> PlotlyFigure:
 
 
 def copies(history: History) -> PlotlyFigure:
-    """Return the numbers of copies at live peers and of missing copies, with crashes."""
+    """Plot the numbers of stored and missing copies per tick, with a line at each crash."""
     series = history.series
     return _figure(
         "Copies of keys",
@@ -88,7 +89,7 @@ def copies(history: History) -> PlotlyFigure:
     )
 
 
-#: By name.
+#: The plot functions by name.
 PLOTS: dict[str, Callable[[History], PlotlyFigure]] = {
     "traffic": traffic,
     "members": members,
@@ -99,7 +100,7 @@ PLOTS: dict[str, Callable[[History], PlotlyFigure]] = {
 def _line(
     name: str, start: int, counts: Sequence[int], colour: str, dash: str = "solid"
 ) -> dict[str, Any]:
-    """Return one line; dashes distinguish lines without colour."""
+    """Return the Plotly trace for one series. `dash` distinguishes lines without using colour."""
     return {
         "type": "scatter",
         "mode": "lines",

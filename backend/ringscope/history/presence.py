@@ -1,4 +1,4 @@
-"""Presence: the one record of which peers are up, leaving or down, and what they remember."""
+"""Track which peers are up, leaving or down, and since when each peer has kept its data."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -18,14 +18,16 @@ from ringscope.scenario import Scenario
 
 @dataclass(slots=True)
 class Life:
-    """A peer from one start to its next crash or departure.
+    """One incarnation of a peer, from a start to the next crash or departure.
 
-    origin: `first`: one of the peers that the run begins with; `back`: it had crashed; `new`: it
-    was not on the roster, because it is new, had left, or was forgotten.
-    has_disk: it started with the disk of its life before.
-    remembers_since: the tick since which the peer has lost nothing.  A peer that started at 0,
-    crashed at 10 and came back at 20 has 0 if it kept a disk that its code uses, and 20 otherwise.
-    is_leaving: it has announced that it leaves.  stopped: the tick of its end; None: it is up.
+    Attributes:
+        origin: "first" for the first start of an initial peer, and "back" for a restart after a
+            crash. It is "new" if the peer is new, had left or was forgotten.
+        has_disk: Whether the peer started with the disk of its previous incarnation.
+        remembers_since: The tick since which the peer has lost no data. If a peer starts at 0,
+            crashes and restarts at 20, this is 0 if it kept a disk that its code uses, else 20.
+        is_leaving: Whether the peer has announced that it leaves.
+        stopped: The tick in which the peer crashed or left, or None while it is up.
     """
 
     started: int
@@ -42,18 +44,19 @@ class Life:
 
 
 class Presence:
-    """Follows the starts and stops of peers; `handlers`: the events that it needs.
+    """Tracks the starts, crashes and departures of peers.
 
-    A leaving peer still takes turns, so it is `up`; no one may count on it, so it is not `running`.
+    A leaving peer still takes turns, so it is in `up`. Nobody can rely on it, so it is not in
+    `running`.
 
-    lives: the last life of each peer that has ever started.
-    up: the lives of the peers that take turns, oldest first.
-    running: the peers that are up and do not leave.
-    down: the peers that have crashed or left, and have not started again.
-    roster: the peers that the group counts on: all of the scenario and those that joined, without
-    those that have left or were forgotten.
-    crashed: the peers of the roster that are down.
-    changed: the last tick in which a peer started, crashed, began to leave or left.
+    Attributes:
+        lives: The latest incarnation of each peer that has ever started.
+        up: The incarnations of the peers that take turns, oldest first.
+        running: The peers that are up and not leaving.
+        down: The peers that have crashed or left, and have not started again.
+        roster: The initial and the joined peers, except those that have left or were forgotten.
+        crashed: The peers in `roster` that are down.
+        changed: The last tick in which a peer started, crashed, began to leave or left.
     """
 
     def __init__(self, scenario: Scenario) -> None:
@@ -74,12 +77,12 @@ class Presence:
         }
 
     def on_event(self, event: AnyEvent) -> None:
-        """Process `event`."""
+        """Update the peer sets if `event` starts, stops or forgets a peer."""
         if handler := self.handlers.get(type(event)):
             handler(event)
 
     def remembers(self, peer: int, tick: int) -> bool:
-        """Return whether `peer` is running, and has lost nothing since `tick`."""
+        """Return whether `peer` is running and has not lost its data in a crash since `tick`."""
         return peer in self.running and self.lives[peer].remembers_since <= tick
 
     def _started(self, event: PeerStarted) -> None:

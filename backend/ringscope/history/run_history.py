@@ -1,4 +1,4 @@
-"""The history of a run as the page shows it: operations, marks, counts, properties, attributes."""
+"""Build the history that the dashboard shows: operations, marks, counts, properties and output."""
 
 from collections.abc import Iterable, Mapping, Sequence
 
@@ -18,15 +18,16 @@ from ringscope.simulation.play import EventDispatcher
 
 
 class Series(msgspec.Struct, frozen=True, gc=False):
-    """Counts per tick, as columns of equal length; the first is for tick `start`.
+    """Counts per tick, as lists of equal length. The first entry of each is for tick `start`.
 
-    sent, received, lost: messages; the sent ones include the lost ones.
-    live: members that are up.
-    listed: entries about other members in the lists of all live members.
-    suspected: how many of these entries are suspected.
-    copies: copies of keys at live peers.
-    missing: copies that existing keys lack to have `REPLICAS` each, or one per member if there are
-    fewer members.
+    Attributes:
+        sent: The messages sent, including the lost ones.
+        live: The members that are up.
+        listed: The entries about other members in the lists of all live members.
+        suspected: How many of those entries are suspected.
+        copies: The copies of keys at live peers.
+        missing: The copies that are needed to give each existing key `REPLICAS` copies, or one per
+            member if there are fewer members.
     """
 
     start: int
@@ -41,14 +42,15 @@ class Series(msgspec.Struct, frozen=True, gc=False):
 
 
 class History(msgspec.Struct, frozen=True, gc=False):
-    """What has happened in a run.
+    """What has happened in a run: its operations, timeline marks, counts and property results.
 
-    In a complete frame everything so far, otherwise what is new or changed since the last frame: an
-    operation replaces the one with the same transaction number.
+    In a complete frame, the history covers the whole run so far. In other frames it has only what
+    is new or changed, and an operation replaces the earlier one with the same transaction number.
 
-    attributes: of users' nodes.  cut_off: for those that change too often, the tick from which on
-    their changes are missing.
-    output: what users' code has printed.
+    Attributes:
+        attributes: The changes of the attributes of users' nodes.
+        cut_off: For each attribute that changed too often, the tick at which its recording stopped.
+        output: The lines that users' code has printed.
     """
 
     operations: Sequence[OperationView]
@@ -64,9 +66,10 @@ _COLUMNS = ("sent", "received", "lost", "live", "listed", "suspected", "copies",
 
 
 class HistoryBuilder:
-    """Builds the history of a run from its events.
+    """Builds the `History` of a run from its events.
 
-    placement: of the run's ring.  outcome_texts: as for `MarkBuilder`.
+    `placement` defines how the run places keys and peers on the ring. `outcome_texts` overrides the
+    phrases in the marks of operations that did not succeed (see `MarkBuilder`).
     """
 
     def __init__(
@@ -82,7 +85,8 @@ class HistoryBuilder:
         self._attributes = AttributeTracker(self._marks.marks)
         self._output = OutputTracker(self._marks.marks)
         self._operations = OperationTracker()
-        #: How many marks, ticks, properties, attributes and lines `changes` has returned.
+        #: How many marks, ticks, property changes, attribute changes and lines `changes` has
+        #: returned.
         self._returned = (0, 0, 0, 0, 0)
         self._columns: dict[str, list[int]] = {name: [] for name in _COLUMNS}
         self._start = 0
@@ -92,7 +96,7 @@ class HistoryBuilder:
         ])  # fmt: skip
 
     def on_event(self, event: AnyEvent) -> None:
-        """Process `event`."""
+        """Pass `event` to the trackers, and record the counts at the end of each tick."""
         for handle in self._trackers[type(event)]:
             handle(event)
         if type(event) is TickEnded:
@@ -100,20 +104,20 @@ class HistoryBuilder:
 
     @property
     def last_mark(self) -> int | None:
-        """The tick of the last mark; None if there is none."""
+        """The tick of the last timeline mark, or None if there is no mark yet."""
         return self._marks.marks[-1].tick if self._marks.marks else None
 
     @property
     def property_changes(self) -> Sequence[PropertyChange]:
-        """The verdicts on the properties so far, in the order of their ticks."""
+        """All changes of the properties' statuses so far, in chronological order."""
         return self.monitor.changes
 
     def full(self) -> History:
-        """Return everything so far."""
+        """Return the complete history of the run so far."""
         return self._history(self._operations.operations, 0, 0, 0, 0, 0)
 
     def changes(self) -> History:
-        """Return what is new or changed since the last call."""
+        """Return the part of the history that is new or changed since the last call."""
         changes = self._history(self._operations.changed, *self._returned)
         self._operations.changed.clear()
         self._returned = (
@@ -134,7 +138,10 @@ class HistoryBuilder:
         attributes: int,
         lines: int,
     ) -> History:
-        """Return these operations, and what follows the first `marks`, `ticks`, and so on."""
+        """Return a history with the given `transactions` and the tail of each other list.
+
+        Each integer argument is the number of entries to skip in the list of that name.
+        """
         known = self._operations.operations
         return History(
             tuple(known[transaction] for transaction in transactions if transaction in known),

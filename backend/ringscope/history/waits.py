@@ -1,4 +1,8 @@
-"""Waits: for whom the store waits, and what a person can do about it."""
+"""Determine which peers the store is waiting for, and suggest how a user can end the wait.
+
+For example, after all peers have crashed, the store waits for those that may have newer copies. The
+user can restart them, or go on without them and lose some writes.
+"""
 
 from collections.abc import Callable, Sequence
 from itertools import islice
@@ -16,14 +20,17 @@ from ringscope.scenario import Scenario
 if TYPE_CHECKING:
     from ringscope.history.properties.obstacles import Obstacle
 
-#: In larger groups it takes too long to find out whether cuts have left any peer a quorum.
+#: Above this number of peers, it takes too long to check whether any peer can reach a quorum.
 _MAX_COMPARED = 20
 
 
 class Cure(msgspec.Struct, frozen=True, gc=False):
-    """The actions `lines`, which together end a wait; `line` is the first of them.
+    """A suggested fix that ends a wait of the store.
 
-    risk: what may be lost by them, if anything.
+    Attributes:
+        line: The first of `lines`.
+        risk: What the fix may lose, or an empty string if it is harmless.
+        lines: The actions to inject, such as `RESTART 3 KEEP`.
     """
 
     title: str
@@ -33,20 +40,23 @@ class Cure(msgspec.Struct, frozen=True, gc=False):
 
     @classmethod
     def of(cls, title: str, lines: Sequence[str], risk: str = "") -> "Cure":
-        """Return the cure that consists of `lines`."""
+        """Create a suggested fix from its action `lines`, which must not be empty."""
         return cls(title, lines[0], risk, tuple(lines))
 
 
 class Wait(NamedTuple):
-    """The store answers some clients only when it hears from the peers `awaited`.
+    """A state in which the store cannot answer some clients until the `awaited` peers respond.
 
-    reason: as in `WaitChanged`, or `quorum` if too few peers run or reach each other.
-    down: the crashed peers that have to come back or be forgotten.  After an outage these are all,
-    since the disk of an awaited peer may show that another one has served later.
-    can_forget: whether the store can go on without them.
-    wiped: peers that are back without their disks, and so cannot stand in for the awaited.
-    ends_at: the tick in which the store goes on without the awaited; None: it does not by itself.
-    paused: peers that have to resume; is_cut: other faults are in the way.
+    Attributes:
+        reason: "outage" if they may have newer copies, "hand-over" if they must hand over keys, or
+            "quorum" if too few peers are running or connected.
+        down: The crashed peers that must restart or be forgotten. After an outage these are all
+            crashed peers, because an awaited peer's disk may show that another peer served later.
+        can_forget: Whether the store can go on without the peers in `down`.
+        wiped: The peers that restarted without their disks, and so cannot replace the awaited ones.
+        ends_at: The tick in which the store stops waiting by itself, or None if it never does.
+        paused: The paused peers that must resume.
+        is_cut: Whether a fault other than a pause, such as a partition, must be healed.
     """
 
     awaited: Sequence[int]
@@ -60,7 +70,7 @@ class Wait(NamedTuple):
 
     @property
     def statement(self) -> str:
-        """Whom it waits for and why, in a sentence."""
+        """A sentence that says which peers the store waits for, and why."""
         why = {
             "outage": ", which may have newer copies",
             "hand-over": " to hand keys over",
@@ -74,7 +84,7 @@ class Wait(NamedTuple):
 
     @property
     def cures(self) -> tuple[Cure, ...]:
-        """What ends the wait, the harmless first."""
+        """The suggested fixes, the harmless one first. It is empty if the wait ends by itself."""
         if self.ends_at is not None:
             return ()
         steps = self._steps(name_peers)
@@ -88,7 +98,7 @@ class Wait(NamedTuple):
 
     @property
     def advice(self) -> str:
-        """The `cures` in a sentence."""
+        """A sentence that describes the suggested fixes to the user."""
         if self.ends_at is not None:
             return f"No cure is needed: the store goes on by itself at tick {self.ends_at}."
         steps = [f"{words} ({_abridge(lines)})" for words, lines in self._steps(self._refer_to)]
@@ -99,7 +109,10 @@ class Wait(NamedTuple):
         return f"{text[0].upper()}{text[1:]}."
 
     def _steps(self, name: Callable[[Sequence[int]], str]) -> list[tuple[str, list[str]]]:
-        """Return the parts of the harmless cure, each in words and in lines."""
+        """Return the steps of the harmless fix as pairs of a description and its action lines.
+
+        `name` formats a list of peers for the description.
+        """
         steps = []
         if self.is_cut:  # `HEAL` also ends pauses
             steps.append(("heal the network", ["HEAL"]))
@@ -111,7 +124,7 @@ class Wait(NamedTuple):
 
     @property
     def _forgetting(self) -> tuple[str, ...]:
-        """The lines that go on without the crashed peers; none if that would not end the wait."""
+        """The FORGET lines for the crashed peers, or none if they would not end the wait."""
         is_enough = self.can_forget and not (self.paused or self.is_cut)
         return tuple(f"FORGET {peer}" for peer in self.down if is_enough)
 
@@ -124,10 +137,10 @@ def _abridge(lines: Sequence[str]) -> str:
 
 
 class WaitTracker:
-    """Follows the waits that peers report.
+    """Tracks the waits that peers report, to determine what the store as a whole is waiting for.
 
-    presence: must receive each event first; by default the tracker keeps one of its own.
-    roster, running, crashed: as in `Presence`.
+    If `presence` is given, it must receive each event before this tracker does. The attributes
+    `roster`, `running` and `crashed` are the peer sets of that `Presence`.
     """
 
     def __init__(self, scenario: Scenario, presence: Presence | None = None) -> None:
@@ -138,7 +151,7 @@ class WaitTracker:
         self._reported: dict[int, WaitChanged] = {}
 
     def on_event(self, event: AnyEvent) -> None:
-        """Process `event`."""
+        """Record a peer's reported wait, or discard it when the peer crashes or leaves."""
         if self._has_own_presence:
             self._presence.on_event(event)
         if isinstance(event, WaitChanged | PeerFailed | PeerLeaving):
@@ -147,13 +160,16 @@ class WaitTracker:
             self._reported[event.peer] = event
 
     def quorum(self, wanted: int) -> int:
-        """Return a quorum of the scenario, or the size of the roster if that is less."""
+        """Return the quorum size `wanted`, limited to the number of peers in the roster."""
         return min(wanted, len(self.roster))
 
     def wait(self, obstacles: Sequence["Obstacle"]) -> Wait | None:
-        """Return the wait of the store; `obstacles`: those of the run so far."""
+        """Return what the store is currently waiting for, or None if it is not waiting.
+
+        `obstacles` are the faults of the run so far that can hinder communication.
+        """
         scenario, active = self._scenario, [one for one in obstacles if one.incident.ended is None]
-        # A fault with an end needs no cure.
+        # A fault with an end tick needs no fix.
         endless = [
             one for one in active if one.incident.fault and one.incident.fault.end_tick is None
         ]
@@ -164,9 +180,9 @@ class WaitTracker:
         if len(side) < needed:
             return self.wait_for(sorted(self.roster - side), "quorum", active)
         reports = (one for one in self._reported.values() if one.peer not in paused)
-        # A peer that waits after an outage hands nothing over, so it knows the deeper reason.
+        # A peer that waits after an outage hands no keys over, so its report is the root cause.
         for one in sorted(reports, key=lambda one: one.reason != "outage"):
-            # A peer that has just restarted, or been forgotten, is awaited only for a few ticks.
+            # We ignore peers that were just restarted or forgotten, because that wait ends soon.
             awaited = [p for p in one.awaited if p in (self.roster if active else self.crashed)]
             if awaited:
                 return self.wait_for(awaited, one.reason, active)._replace(wiped=one.wiped)
@@ -178,11 +194,12 @@ class WaitTracker:
         reason: WaitReason | Literal["quorum"],
         obstacles: Sequence["Obstacle"] = (),
     ) -> Wait:
-        """Return the wait for these peers, among active `obstacles`."""
+        """Build the `Wait` for the `awaited` peers, given the currently active `obstacles`."""
         down = self.crashed.intersection(awaited) if reason == "hand-over" else self.crashed
         faults = [one.incident.fault for one in obstacles]
         paused = {one.peer for one in faults if isinstance(one, Pause)}
-        # Loss and delay are in the way only if they have kept a running peer from being heard.
+        # Loss and delay count only if an awaited peer is running, so that its messages must be lost
+        # or late.
         is_unheard = not (self.crashed | paused).issuperset(awaited)
         is_cut = any(
             not isinstance(fault, Pause) and (is_unheard or not (one.loss or one.delay))
@@ -193,7 +210,10 @@ class WaitTracker:
 
 
 def _largest_side(peers: set[int], cuts: Sequence["Obstacle"], enough: int) -> set[int]:
-    """Return the most `peers` that one of them can reach, itself included, or `enough` of them."""
+    """Return the largest subset of `peers` that a single peer can reach, including itself.
+
+    The search stops at `enough` peers. Without cuts, or in a large group, all peers are returned.
+    """
     if not cuts or len(peers) > _MAX_COMPARED:
         return peers
     largest: set[int] = set()

@@ -1,4 +1,4 @@
-"""Plays a run of a student's C++ once, to record it for a debugger and to find where to stop."""
+"""Record a run of a student's C++ for replay in a debugger, and choose where to stop in it."""
 
 import re
 from contextlib import closing
@@ -20,17 +20,24 @@ _TAKES_MESSAGE = re.compile(r"\bfront\s*\(")
 
 
 class Recording:
-    """A whole run; `crashes` are those of the student's code, in order.
+    """Runs a student's C++ to the end and records it for replay in a debugger.
 
-    message: the id of the message that `stop_at_message` is to find.
-    Raises `QueryError` if the peers run no C++, or if that is no id.
+    `crashes` lists the crashes of the student's code, in order.
+
+    Args:
+        tick: The tick that will be passed to `stop_at_turn`, if any.
+        message: The id of the message that `stop_at_message` should find, if any.
+
+    Raises:
+        QueryError: If the peers do not run C++, or if `message` is not a valid id.
     """
 
     def __init__(self, inputs: RunInputs, tick: int | None, message: str | None = None) -> None:
         self.crashes: list[NodeFailed] = []
         self._inputs, self._tapes = inputs, list[list[bytes]]()
         self._calls: list[CppCall] = []
-        self._tape_of: dict[int, int] = {}  # by tick: a process that has ended gets a successor
+        # The index of each tick's tape. A process that ends is replaced by one with a new tape.
+        self._tape_of: dict[int, int] = {}
         self._up: list[bool] = []
         self._content: object = None
         try:
@@ -57,7 +64,7 @@ class Recording:
 
     def _find(self, tick: ComputedTick, message: str | None) -> None:
         for one in MessageTracker().on_tick(tick).sent:
-            # The built-in membership sends no envelopes.
+            # Messages of the built-in membership protocol do not come from the student's code.
             is_own = one.layer == "store" or self._inputs.scenario.membership == "NODE"
             if one.id == message and is_own:
                 self._content = tick.cluster.network.sent_in(one.layer)[one.original][2]
@@ -66,13 +73,13 @@ class Recording:
         return any(one and one[2] is self._content for one in (call.handled, *call.sent))
 
     def replay(self, stop: Stop) -> Replay:
-        """Return what a debugger needs to get to `stop`."""
+        """Return the recorded input and settings that a debugger needs to replay up to `stop`."""
         tape = b"".join(self._tapes[self._tape_of[stop.tick]])
         has_loop = any(one.is_endless for one in self.crashes)
         return Replay(tape, self._inputs.seed, self._host.conf, stop, has_loop)
 
     def stop_at_crash(self) -> Stop:
-        """Return the stop at the first crash; raises `QueryError` if there is none."""
+        """Return the breakpoint at the first crash. Raises `QueryError` if there is no crash."""
         if not self.crashes:
             raise QueryError(
                 "the code does not crash in this run; say where to stop, with --tick and --peer, "
@@ -81,7 +88,11 @@ class Recording:
         return _at_crash(self.crashes[0])
 
     def stop_at_turn(self, tick: int, peer: int, location: str | None) -> Stop:
-        """Return the stop at `location`, else at the peer's crash or its most telling call."""
+        """Return a breakpoint in the turn of `peer` in `tick`.
+
+        It is at `location` if given, else at the peer's crash in that tick, else at its most
+        interesting call. Raises `QueryError` if the peer is not running in that tick.
+        """
         if tick >= self._inputs.ticks:
             raise QueryError(f"the run has the ticks 0 to {self._inputs.ticks - 1}, and no {tick}")
         if peer > len(self._up) or not self._up[peer - 1]:
@@ -94,7 +105,11 @@ class Recording:
         return Stop(tick, peer, _method(max(calls, key=_interest).name if calls else usual))
 
     def stop_at_message(self) -> Stop:
-        """Return the stop where the message is taken from the queue; if it never is, where sent."""
+        """Return the breakpoint at which the receiver takes the chosen message from its queue.
+
+        If the message is never received, the breakpoint is where it is sent. Raises `QueryError` if
+        the student's code sent no such message.
+        """
         if not isinstance(content := self._content, CppMessage):
             raise QueryError("your code sends no such message in this run; the page shows the ids")
         for call in self._calls:
@@ -121,7 +136,7 @@ class Recording:
 
 
 def _at_crash(crash: NodeFailed) -> Stop:
-    if crash.limit and crash.line:  # no signal marks it
+    if crash.limit and crash.line:  # A stop at a limit raises no signal for the debugger.
         return Stop(crash.tick, crash.peer, f"{basename(crash.file)}:{crash.line}")
     return Stop(crash.tick, crash.peer, "", function=crash.handler if crash.line else "")
 
@@ -131,7 +146,10 @@ def _method(name: str) -> str:
 
 
 def _interest(call: CppCall) -> tuple[bool, ...]:
-    """Rank the calls of a turn: a client's, a logged change, the store's work, and then gossip."""
+    """Return a sort key that is higher for calls that are more interesting to debug.
+
+    Client calls rank highest, then calls that log a change, then store work, and then gossip.
+    """
     is_named = call.name not in (wire.FUNCTIONS[wire.CONSTRUCT], "recvLoop", "findNodes")
     logs = any(one[0] in (wire.MEMBER, wire.RESULT) for one in call.records)
     works = call.name not in _OF_MP1 and bool(call.handled or call.sent)

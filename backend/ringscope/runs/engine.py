@@ -1,6 +1,6 @@
-"""Computes a run tick by tick, together with its history, its key histories and its grade.
+"""Compute a run tick by tick, together with its history, its per-key histories and its grade.
 
-The server's live run, the saved page and the notebook's `Run` are built on it.
+The server's live runs, the saved HTML page and the notebook's `Run` are all built on `RunEngine`.
 """
 
 import logging
@@ -40,11 +40,14 @@ _log = logging.getLogger(__name__)
 
 
 class RunGrade(msgspec.Struct, frozen=True):
-    """The grade of a run as of `tick`; `final` once the run has ended.
+    """The grade of a run after `tick` ticks.
 
-    Sections: `mp1` (membership) and `mp2` (store); the one that does not apply has no checks.
-    `lacking_evidence`: the untested properties without which the run is no success.
-    `verdict`: null before the end, and for the replay of a log, which has only points.
+    Attributes:
+        final: Whether the run has ended.
+        mp1: The checks of the membership assignment. It has none if it does not apply.
+        mp2: The checks of the store assignment. It has none if it does not apply.
+        lacking_evidence: The properties that the run must test to pass, but has not tested.
+        verdict: Null until the run ends, and for the replay of a log, which has only points.
     """
 
     run: str
@@ -58,16 +61,21 @@ class RunGrade(msgspec.Struct, frozen=True):
 
 
 def is_graded_live(scenario: Scenario) -> bool:
-    """Return whether an engine keeps the whole log of `scenario`; see `GRADED_PEERS`."""
+    """Return whether `scenario` is small enough for a live run to keep its whole log."""
     return scenario.peers <= GRADED_PEERS
 
 
 class RunEngine:
-    """Computes the run `inputs`, called `run`, from its first tick on.
+    """Computes a run tick by tick, and maintains its history and its grade.
 
-    also: further observers of its events.
-    judge: has what its verdict rests on; log: its dbg.log, whole if `is_graded_live`.
-    node_failure: the first exception of a user's node so far.
+    Args:
+        run: The name of the run in grades and log messages.
+        also: Additional observers of the run's events.
+
+    Attributes:
+        judge: Collects the data for the run's verdict.
+        log: The run's dbg.log. It omits joins and removals unless `is_graded_live` is true.
+        node_failure: The first exception of a user's node so far, or None.
     """
 
     def __init__(self, inputs: RunInputs, run: str, also: Iterable[EventObserver] = ()) -> None:
@@ -82,13 +90,15 @@ class RunEngine:
         is_small = is_graded_live(inputs.scenario)
         self._is_graded_last = not is_small and inputs.scenario.single_failure is not None
         self._last_results: list[OfficialResult] = []
-        # By number of lines, for the last grade only: most ticks add nothing to the log.
+        # The latest results, cached by the number of log lines, since most ticks add no lines.
         self._results: dict[int, list[OfficialResult]] = {}
-        self._lacking: dict[int, tuple[str, ...]] = {}  # likewise, by number of verdicts
+        # A similar cache, by the number of property changes.
+        self._lacking: dict[int, tuple[str, ...]] = {}
         observers: list[EventObserver] = [self.history_builder, self._keys, *also]
         observers += self.judge.observers
         self.node_failure: NodeFailed | None = None
-        self._operations: list[OperationStarted] = []  # of the kind that the course's test is about
+        # Only the kind of operation that the course's test checks.
+        self._operations: list[OperationStarted] = []
         self._crash_ticks: list[int] = []
         self._tested = course_test(inputs.scenario)
         self.handlers = dict.fromkeys((NodeFailed, OperationStarted, PeerFailed), self.on_event)
@@ -97,7 +107,7 @@ class RunEngine:
         self._observers = EventDispatcher(observers)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Note the first exception of a node, crashes, and the operations of the course's test."""
+        """Record the first node exception, the crash ticks, and the course test's operations."""
         if isinstance(event, NodeFailed):
             self.node_failure = self.node_failure or event
         elif isinstance(event, OperationStarted) and event.kind == self._tested:
@@ -106,23 +116,23 @@ class RunEngine:
             self._crash_ticks.append(event.tick)
 
     def report_prints(self) -> None:
-        """Let the history have what nodes print, for the page; see `nodes.printing`."""
+        """Start recording what nodes print in the history, so that the dashboard can show it."""
         self.cluster.hosting.reports_prints = True
 
     def inject(self, line: str) -> None:
-        """Inject the action `line`, which is due in the next tick."""
+        """Add the action `line`, such as `AT 120 FAIL 3`, which must be for the next tick."""
         action = parse_line(line, self._inputs.peers, workload=self._inputs.scenario.workload)
         self._inputs = self._inputs.with_action(action)
         self.cluster.inject(action)
 
     def advance(self, until: int) -> str | None:
-        """Compute one tick or, if little happens, several before `until`.
+        """Compute the next tick, or several uneventful ticks at once, stopping before `until`.
 
-        Returns None, or which tick failed and why.
+        Returns None on success. An exception is caught and returned as an error message.
         """
         try:
             self._observers.dispatch(self.cluster.advance(until))
-        except ScenarioError as error:  # it speaks to the user, and is no bug of the server
+        except ScenarioError as error:  # This is the user's error and not a bug in the server.
             return str(error)
         except Exception as error:
             tick = self.cluster.tick
@@ -131,7 +141,7 @@ class RunEngine:
         return None
 
     def finish(self) -> None:
-        """Compute all remaining ticks; unlike `advance`, raise what goes wrong."""
+        """Compute all remaining ticks. Unlike `advance`, this does not catch exceptions."""
         play(self.cluster, self._observers)
 
     @property
@@ -150,11 +160,17 @@ class RunEngine:
         max_keys: int = KEYS_LISTED,
         yield_now: Callable[[], object] = lambda: None,
     ) -> KeyHistories:
-        """Return the histories of `max_keys` keys after `tick` ticks: `key`, then the worst."""
+        """Return the operation histories of up to `max_keys` keys, as of `tick`.
+
+        `key` comes first if given, followed by the keys with the worst consistency results.
+        """
         return self._keys.histories(key, tick, max_keys, yield_now)
 
     def grade(self, tick: int, injected: bool) -> RunGrade:
-        """Return the grade after `tick` ticks. `injected`: the run has injected actions."""
+        """Return the grade after `tick` ticks.
+
+        If `injected` is true, a note says that the course's rules do not cover injected actions.
+        """
         final = tick >= self.cluster.ticks
         scenario = self.cluster.scenario
         results = self._results_at_end(final) if self._is_graded_last else self._results_at(tick)
@@ -181,7 +197,7 @@ class RunEngine:
         return self._lacking[known]
 
     def _misfit(self, tick: int) -> str:
-        """Return sentences if more peers have crashed than a test of MP1 reckons with, else ""."""
+        """Return a note if more peers crashed before `tick` than the MP1 test expects, else ""."""
         scenario = self.cluster.scenario
         expected = 1 if scenario.single_failure else scenario.peers // 2
         crashes = bisect_left(self._crash_ticks, tick)
@@ -202,7 +218,11 @@ class RunEngine:
         return self._results[lines]
 
     def _results_at_end(self, has_ended: bool) -> list[OfficialResult]:
-        """Return results that only the end decides: from counts, or by playing again."""
+        """Return the MP1 results for a group that is too large to be graded live.
+
+        All results are pending until the run ends. Then the run is repeated with a full log, or,
+        for a very large group, graded from line counts.
+        """
         scenario = self.cluster.scenario
         if not has_ended:
             return [one._replace(decided_at=None) for one in evaluate_rules(scenario, [])]

@@ -1,4 +1,4 @@
-"""What the page shows about a run as a whole."""
+"""Summary data about a run for the dashboard and the REST API, such as its settings and state."""
 
 from collections.abc import Mapping, Sequence
 from typing import Literal
@@ -22,10 +22,13 @@ RunOrigin = Literal["run", "log"]
 
 
 class WorkloadInfo(msgspec.Struct, frozen=True):
-    """What the clients of a node ask instead of the store's operations.
+    """The operations that clients send to a user's node, in place of the store's operations.
 
-    `rule`: what it demands. `forms`: the lines that the node handles, such as `WRITE key value`.
-    `choices`: by operation, for each word after its verb, the only ones that it may be, if any.
+    Attributes:
+        rule: What the workload requires of the answers.
+        forms: The request formats that the node handles, such as `WRITE key value`.
+        choices: For each operation, the allowed values of each word after the verb. An empty list
+            means that the word is not restricted.
     """
 
     name: str
@@ -35,7 +38,7 @@ class WorkloadInfo(msgspec.Struct, frozen=True):
 
     @classmethod
     def of(cls, workload: DeclaredWorkload) -> "WorkloadInfo":
-        """Return what the page has to know of `workload`."""
+        """Describe `workload` for the dashboard."""
         key, kinds = [()] * workload.has_keys, workload.handled
         choices = {
             kind: [*key, *(one.choices for one in workload.operations[kind].arguments)]
@@ -45,16 +48,23 @@ class WorkloadInfo(msgspec.Struct, frozen=True):
 
 
 class NodeInfo(msgspec.Struct, frozen=True):
-    """The node of a user that all peers run; `reference` is its `name@digest`.
+    """A description of the user's code that all peers of a run execute.
 
-    `operations`, `messages`: the kinds that it handles. `uses_ring`: it places keys on the ring.
-    `lists`: who keeps the member lists, the node or a protocol beneath it; null: there are none.
-    `gossip`: the kinds of its own messages in the membership layer.
-    `source`, `title`: as in `PeerWords`. `shows_variables`, `writes_log`, `uses_disk`,
-    `has_steps`: as in `Capabilities`.
-    `tick_ms`: the milliseconds of a tick on the clocks of an ordinary program; else null.
-    `can_be_graded`: some of the course's scenarios apply to it.
-    `ring_size`: the positions of its `RingLayout`; null: it has none.
+    Attributes:
+        reference: Identifies this version of the code, as `name@digest`.
+        operations: The kinds of client operations that the node handles.
+        messages: The kinds of messages that the node handles.
+        uses_ring: Whether the node places keys on the ring.
+        lists: Whether the node or a built-in protocol keeps the member lists. Null if neither does.
+        gossip: The kinds of the node's messages that belong to the membership layer.
+        source: The file or folder of the code.
+        title: The display name of the code.
+        shows_variables: Whether its variables can be read before and after each handler.
+        writes_log: Whether it writes the dbg.log lines about members and results itself.
+        tick_ms: The length of a tick in milliseconds for an ordinary program, else null.
+        can_be_graded: Whether any of the course's scenarios apply to the node.
+        has_steps: Whether a peer can be crashed in the middle of a handler.
+        ring_size: The number of positions in its `RingLayout`, or null if it has no layout.
     """
 
     name: str
@@ -78,14 +88,17 @@ class NodeInfo(msgspec.Struct, frozen=True):
 
 
 class ActionInfo(msgspec.Struct, frozen=True, gc=False):
-    """An action in parts, so that no client has to parse its line.
+    """A fault or client operation in structured form, so that clients need not parse its line.
 
-    `verb`: the words that its line begins with, such as `FAIL` or `PARTITION HALVES`. `peers`:
-    those that it names. `text`: its line without the tick. `until`: the tick at which a lasting
-    fault ends by itself. `is_fault`: otherwise it is a client's operation.
-
-    `words`: what was done, to follow "You", such as "crashed peer 3". `deed`: the same without the
-    peers, to join several actions as in "crashed peers 3 and 5"; empty if they cannot be joined.
+    Attributes:
+        verb: The words that its line begins with, such as `FAIL` or `PARTITION HALVES`.
+        peers: The peers that it names.
+        words: A phrase to follow "You", such as "crashed peer 3".
+        deed: That phrase without the peers, for joining actions as in "crashed peers 3 and 5". It
+            is empty if the action cannot be joined with others.
+        text: Its line without the tick.
+        until: The tick at which a lasting fault ends by itself, if any.
+        is_fault: True for a fault, and false for a client operation.
     """
 
     tick: int
@@ -99,9 +112,10 @@ class ActionInfo(msgspec.Struct, frozen=True, gc=False):
 
 
 def action_info(action: Action) -> ActionInfo:
-    """Return the parts of `action`."""
+    """Describe `action` in structured form for clients of the API."""
     tick, text, peers, words = action.tick, action.text, peers_of(action), deed_of(action)
-    if not isinstance(action, Fault):  # a workload's requests share one class, so ask the line
+    # All requests of a workload have the same class, so the verb must come from the line.
+    if not isinstance(action, Fault):
         return ActionInfo(tick, text.split()[0], peers, words, "", text, None, False)
     deed = deed_before_peers(action)
     until = action.end_tick if isinstance(action, LastingFault) else None
@@ -109,27 +123,36 @@ def action_info(action: Action) -> ActionInfo:
 
 
 class RunInfo(msgspec.Struct, frozen=True):
-    """A run as a whole. `tick`: the live tick; `ticks`: its length; `speed`: ticks per second, 0
-    for as fast as possible. `actions`: the injected actions so far, as lines with their ticks;
-    `injected`: the same in parts. `faults`: those of the scenario's own timeline, in parts.
+    """The settings and the current state of a run.
 
-    `scenario`: its text, and `conf`: the whole run as one `.conf`, with its seed and the injected
-    actions. These two and `faults` are empty in lists of runs, which would be too long with them.
-    `tested_key`: the key that the scenario uses most; null also in lists. `notes`: on the words of
-    the scenario that have no effect; empty in lists.
+    To keep lists of runs short, `scenario`, `conf`, `faults`, `notes` and `tested_key` are empty or
+    null in them.
 
-    `id` is an address on this server. `run_id` identifies the run anywhere: it is a hash of
-    scenario, seed, actions and engine. `parent`: the run that it branched off after `forked_at`
-    ticks. `label`: its name, given by a user. `error`: why it broke, or why the server paused it.
-    `of_lesson`: a lesson has started and labelled it.
-
-    `rules`: number of the rules that it is played by, `newest_rules`: today's. An older run keeps
-    its own. `node`: null for the built-in store; `store`: which one that is, `SOUND` or one with a
-    planted bug.
-
-    `origin`: `log` for the replay of a log that the grading `grading` graded. A replay has ended
-    and cannot be changed. Its `scenario` is empty, and its `seed`, `fanout`, `t_fail` and
-    `t_cleanup` are 0, because a log does not contain them.
+    Attributes:
+        id: Identifies the run on this server.
+        scenario: The text of the scenario.
+        tick: The number of ticks computed so far.
+        ticks: The length of the run.
+        speed: Ticks per second, or 0 for as fast as possible.
+        actions: The injected actions so far, as lines with their ticks.
+        error: Why the run broke, or why the server paused it.
+        origin: `log` for the replay of a graded log, else `run`. A replay has ended and cannot be
+            changed. Its `scenario` is empty and its `seed`, `fanout`, `t_fail` and `t_cleanup` are
+            0, because a log does not contain them.
+        grading: For a replay, the grading that the log belongs to.
+        run_id: Identifies the run anywhere. It is a hash of scenario, seed, actions and engine.
+        conf: The whole run as one `.conf`, including its seed and the injected actions.
+        parent: The run that this one branched from, after `forked_at` ticks.
+        label: A name given by a user.
+        rules: The version of the simulation rules. An older run keeps its version.
+        newest_rules: The version of the rules that new runs use.
+        node: The user's code that the peers run, or null for the built-in store.
+        store: The variant of the built-in store: `SOUND`, or one with a planted bug.
+        injected: The injected actions in structured form.
+        faults: The faults in the scenario's own timeline, in structured form.
+        tested_key: The key that the scenario uses most.
+        of_lesson: Whether a lesson started and labelled the run.
+        notes: Notes about parts of the scenario that have no effect.
     """
 
     id: str
@@ -183,10 +206,10 @@ def run_info(
     of_lesson: bool = False,
     with_text: bool = True,
 ) -> RunInfo:
-    """Return the info of the run `inputs`, called `id`, after `tick` ticks.
+    """Build the `RunInfo` for the run `inputs` after `tick` ticks.
 
-    Text that is not valid any more leaves its fields at the defaults. Without `with_text`,
-    `scenario`, `conf` and `faults` are empty.
+    If the scenario text is no longer valid, the fields derived from it get default values. If
+    `with_text` is false, `scenario`, `conf`, `faults`, `notes` and `tested_key` are left empty.
     """
     try:
         settings: ScenarioSettings = inputs.scenario
@@ -195,7 +218,7 @@ def run_info(
         timeline = inputs.scenario.timeline if with_text else ()
         tested_key = inputs.tested_key if with_text else None
         notes = inputs.scenario.idle_words if with_text else ()
-    except ScenarioError:  # opening the run reports it
+    except ScenarioError:  # The error is reported when the run is opened.
         settings, run_id, conf, node = ScenarioSettings(), "", "", None
         injected, timeline, tested_key, notes = (), (), None, ()
     return RunInfo(

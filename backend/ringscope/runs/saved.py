@@ -1,11 +1,11 @@
-"""A run as one HTML file that opens anywhere, without a server and without a network.
+"""Save a run as a single HTML file that works without a server or a network.
 
-It holds the snapshot after every tick, the history, and the grade at every tick. Of each snapshot
-but the first, only what differs from the one before is stored, and of the grades only those that
-differ from the last. The page puts them together again (`frontend/src/run/savedSource.ts`).
+The file holds the history, and the snapshot and grade after every tick. To save space, each
+snapshot after the first is stored as a difference from the previous one, and a grade is stored only
+when it changes. `frontend/src/run/savedSource.ts` reconstructs them.
 
-The data are JSON, compressed, in base64, so nothing in them can be taken for markup. A content
-security policy inside the file allows no script but the page's own, and loads nothing.
+The data is compressed JSON in base64, so nothing in it can be mistaken for markup. A content
+security policy in the file allows only the page's own script, and blocks all network requests.
 """
 
 import hashlib
@@ -42,40 +42,48 @@ from ringscope.why.other_run import with_other_run
 from ringscope.why.programs import with_output
 from ringscope.why.violation import WhyProperty
 
-#: Where the frontend is built to.
+#: The directory that contains the built frontend.
 STATIC_DIR = Path(__file__).parents[1] / "server" / "static"
-#: Cells of all member matrices together; more would make a file of tens of megabytes.
+#: The limit on peers squared times ticks. More would make a file of tens of megabytes.
 MAX_CELLS = 2_000_000
-#: Keys whose order of operations is stored, those that violate consistency first.
+#: The maximum number of keys whose histories are saved. Keys that violate consistency come first.
 MAX_SAVED_KEYS = 1_000
-#: The messages of a run that has more are left out.
+#: If a run has more messages than this, none of them are saved.
 MAX_SAVED_MESSAGES = 50_000
-#: Operations that are explained, those with a wrong answer or without success first.
+#: The maximum number of explained operations. Wrong answers come first, then unsuccessful ones.
 MAX_EXPLAINED = 300
-#: Runs without the causes of an explanation that are stored, those of the worst operations first.
+#: The maximum number of saved "what if" runs, each of which omits the causes in an explanation.
+#: Those for violated properties come first, then those for the worst operations.
 MAX_OTHER_RUNS = 4
 #: Fields of a `Snapshot` that are lists with few changes per tick.
 _LISTS = ("peers", "keys")
 
 
 class SaveError(ValueError):
-    """The run cannot be saved now; the message says why."""
+    """Raised if a run cannot be saved as an HTML file. The message explains why."""
 
 
 class SavedOtherRun(msgspec.Struct, frozen=True):
-    """A run without some causes. `pictures`: as in `SavedRun`, but only for the ticks of steps."""
+    """A "what if" version of a saved run, in which the root causes of an explanation are left out.
+
+    `pictures` has the same format as in `SavedRun`, but covers only the ticks that the explanation
+    refers to.
+    """
 
     history: History
     pictures: Sequence[dict[str, Any]]
 
 
 class SavedRun(msgspec.Struct, frozen=True):
-    """The content of the file.
+    """All data of a run that is embedded in its saved HTML file.
 
-    `pictures`: a `Snapshot`, then one `difference` per tick. `grades`: in order of tick.
-    `messages`: None if there are too many. `plots`: figures by name, for programs that read the
-    file. `why`: explanations by the query that asks the server for them. `other_runs`: by their
-    `other_run`.
+    Attributes:
+        pictures: The fields of the first `Snapshot`, then the changed fields for each tick.
+        grades: The first grade and each changed grade, in chronological order.
+        messages: The messages of the run, or None if there are too many.
+        plots: Plotly figures by name, for programs that read the file.
+        why: Explanations, by the query string that would request them from the server.
+        other_runs: The "what if" runs, by the `other_run` field of their explanations.
     """
 
     info: RunInfo
@@ -93,13 +101,15 @@ class SavedRun(msgspec.Struct, frozen=True):
 def save_run(
     inputs: RunInputs, info: RunInfo, yield_now: Callable[[], object] = lambda: None
 ) -> SavedRun:
-    """Compute the run `inputs` up to the tick of its `info`, and return what its page contains.
+    """Compute the run `inputs` up to `info.tick`, and return the data for its saved HTML file.
 
-    `yield_now` is called after every tick. Raises `ExportTooLargeError` and `SaveError`.
+    `yield_now` is called after every tick. Raises `ExportTooLargeError` if the run is too large,
+    and `SaveError` if a tick fails.
     """
     check_size(inputs.peers, info.tick)
     rerun = inputs.rerun(info.tick, yield_now)
-    rerun.cache.alternatives = {}  # story and explanations ask about the same operations
+    # The story and the explanations examine the same operations, so they share this cache.
+    rerun.cache.alternatives = {}
     recorder = _Recorder(inputs, info.id, rerun)
     *_, story = build_story(rerun, recorder.ticks(), recorder.engine.history_builder.monitor)
     history, keys = (
@@ -130,9 +140,13 @@ def _with_other_runs(
     history: History,
     yield_now: Callable[[], object],
 ) -> tuple[dict[str, Explanation], dict[str, SavedOtherRun]]:
-    """Return the explanations with their `other_run`, as far as these are stored, and the runs."""
+    """Compute up to `MAX_OTHER_RUNS` "what if" runs that omit the root causes of explanations.
+
+    Returns the explanations, with `other_run` set where a run was computed, and the runs by
+    `other_run`.
+    """
     ends = {one.transaction: one.ended for one in history.operations}
-    confs: dict[tuple[str, ...], str] = {}  # by the causes
+    confs: dict[tuple[str, ...], str] = {}  # The scenario text for each set of causes.
     ticks: dict[str, set[int]] = {}
     found = dict(why)
     for query, one in sorted(why.items(), key=lambda item: item[0].startswith("operation=")):
@@ -167,11 +181,11 @@ def _other_run(
 
 
 class _Recorder:
-    """Computes a run once for the `pictures`, `grades` and `messages` of a `SavedRun`."""
+    """Computes a run once, and records the `pictures`, `grades` and `messages` for `SavedRun`."""
 
     def __init__(self, inputs: RunInputs, run: str, rerun: Rerun) -> None:
         self._rerun, self._injected = rerun, bool(inputs.lines)
-        self._events: list[AnyEvent] = []  # of this tick
+        self._events: list[AnyEvent] = []  # The events of the current tick.
         self.engine = RunEngine(inputs, run, also=[self])
         self.engine.report_prints()
         self._snapshot, self._key_views = self.engine.cluster.snapshot(), KeyViewCache()
@@ -180,11 +194,11 @@ class _Recorder:
         self.messages: MessageWindow | None = None
 
     def on_event(self, event: AnyEvent) -> None:
-        """Keep `event` for the end of its tick."""
+        """Add `event` to the events of the current tick."""
         self._events.append(event)
 
     def ticks(self) -> Iterator[ComputedTick]:
-        """Compute and record the ticks, and yield each; raises `SaveError`."""
+        """Compute, record and yield each tick. Raises `SaveError` if a tick fails."""
         rerun, cluster, sent = self._rerun, self.engine.cluster, 0
         messages = MessageSelection(MessageQuery(0, rerun.until, limit=MAX_SAVED_MESSAGES), rerun)
         for number in range(rerun.until):
@@ -226,10 +240,10 @@ def check_size(peers: int, ticks: int) -> None:
 
 
 def difference(before: Snapshot, after: Snapshot) -> dict[str, Any]:
-    """Return the fields of `after` that differ from `before`.
+    """Return the fields of `after` that differ from `before`, by name.
 
-    Lists of peers and keys that are as long as before are `{"at": indices, "to": new elements}`,
-    others `{"all": elements}`.
+    A changed `peers` or `keys` list is encoded as `{"at": indexes, "to": new elements}` if its
+    length is unchanged, and as `{"all": elements}` otherwise.
     """
     changed: dict[str, Any] = {}
     for field in Snapshot.__struct_fields__:
@@ -253,7 +267,7 @@ def _fields(snapshot: Snapshot) -> dict[str, Any]:
 # --- the file -------------------------------------------------------------------------------------
 
 
-#: A third faster than the default, for a file that is 2 % larger.
+#: This level is a third faster than the default, and makes the file 2 % larger.
 _ZLIB_LEVEL = 5
 
 _PAGE = """<!doctype html>
@@ -278,9 +292,12 @@ img-src data: blob:; script-src 'sha256-{digest}'; base-uri 'none'; form-action 
 
 
 def saved_page(saved: SavedRun, static: Path = STATIC_DIR) -> str:
-    """Return `saved` as HTML; raises `SaveError` if the page has not been built."""
+    """Return a self-contained HTML page for `saved`.
+
+    Raises `SaveError` if the directory `static` does not contain the built frontend.
+    """
     script, style = _read_built(static, "page.js"), _read_built(static, "page.css")
-    # Neither may contain the end of its element, or a comment that hides it.
+    # The script and the style must not contain their closing tag, or an HTML comment that hides it.
     script = script.replace("<!--", r"\x3C!--").replace("</script", r"\x3C/script")
     return _PAGE.format(
         digest=b64encode(hashlib.sha256(script.encode()).digest()).decode(),
@@ -301,9 +318,10 @@ def _read_built(static: Path, name: str) -> str:
 
 
 def whole_page(inputs: RunInputs, static: Path = STATIC_DIR) -> str:
-    """Return the run `inputs`, played to its end, as HTML.
+    """Compute the run `inputs` to its end, and return it as a self-contained HTML page.
 
-    Raises `ExportTooLargeError`, and `SaveError` if the page has not been built.
+    Raises `ExportTooLargeError` if the run is too large, and `SaveError` if a tick fails or the
+    frontend has not been built.
     """
     info = run_info(inputs, inputs.run_id, inputs.ticks, "finished")
     with deferred_gc():

@@ -1,4 +1,7 @@
-"""The runs of a sweep: which there are, and their numbers. For library, command line and server."""
+"""Helpers for sweeps, which measure many runs with different seeds and settings.
+
+The library, the command line and the server all use them.
+"""
 
 import logging
 from collections.abc import Collection, Iterable, Mapping, Sequence
@@ -24,13 +27,13 @@ def combinations(values: Mapping[str, Sequence[T]]) -> list[dict[str, T]]:
 
 
 def note_varied(variant: Scenario, fields: Collection[str]) -> list[str]:
-    """Return the notes on those of the varied `fields` that a `variant` does not read."""
+    """Return a note for each swept setting in `fields` that has no effect in `variant`."""
     settings = variant.settings.values()
     return variant.note_settings([one.name for one in settings if one.field in fields])
 
 
 def note_empty(measures: Sequence[type[Measure]], runs: Sequence[Numbers]) -> list[str]:
-    """Return sentences on why columns of the `measures` have no number in any of the `runs`."""
+    """Return sentences that explain why some columns of `measures` are None in all `runs`."""
     reasons = {name: why for one in measures for name, why in getattr(one, "why_empty", ())}
     by_reason: dict[str, list[str]] = {}
     for name, why in reasons.items():
@@ -40,7 +43,10 @@ def note_empty(measures: Sequence[type[Measure]], runs: Sequence[Numbers]) -> li
 
 
 def measure_run(measures: Sequence[type[Measure]], run: RunInputs) -> Numbers:
-    """Play a run and return its numbers, with that of the errors of a user's node."""
+    """Compute `run`, and return the results of all `measures` by column name.
+
+    For a user's node, the column `errors` counts its exceptions and invariant violations.
+    """
     before = _class_state(measures)
     observers, errors = [measure(run.scenario) for measure in measures], NodeErrors()
     with deferred_gc():
@@ -53,7 +59,10 @@ def measure_run(measures: Sequence[type[Measure]], run: RunInputs) -> Numbers:
 
 
 def _class_state(measures: Sequence[type[Measure]]) -> dict[str, str]:
-    """Describe the values in the classes; a run has no copy of some, and can reach them all."""
+    """Describe the class attributes of `measures`, so that we can detect if a run changes them.
+
+    Such a change would leak into other runs.
+    """
     return {
         f"{cls.__name__}.{name}": describe(value)
         for cls in measures
@@ -63,14 +72,17 @@ def _class_state(measures: Sequence[type[Measure]]) -> dict[str, str]:
     }
 
 
-@cache  # once is enough
+@cache  # The cache limits the warning to once per name.
 def _warn_of_sharing(name: str) -> None:
     sentence = f"{name} changes, and all runs share it; set it on self in __init__"
     logging.getLogger("ringscope").warning("%s", sentence)
 
 
 def merge_columns(parts: Iterable[Mapping[str, T]]) -> dict[str, T]:
-    """Return the parts of a row as one; raises `ValueError` if one would hide another."""
+    """Merge mappings of columns into one row.
+
+    Raises `ValueError` if two of them have different values for the same column name.
+    """
     row: dict[str, T] = {}
     for part in parts:
         for name, value in part.items():
