@@ -39,18 +39,18 @@ def grade_seed(
     tested = [scenario for scenario in scenarios if has_test(scenario)]
     play = partial(_play_and_report, seed=seed, yield_now=yield_now)
     reports = [*each(play, tested)]
-    grades = [(one.mp1, one.mp2) for one in reports]
+    grades = [(report.mp1, report.mp2) for report in reports]
     ids = [check.id for grade in grades for section in grade for check in section.checks]
     if len({*ids}) < len(ids):
         pairs = zip(grades, tested, strict=True)
         grades = [
-            (_with_scenario_name(mp1, one), _with_scenario_name(mp2, one))
-            for (mp1, mp2), one in pairs
+            (_with_scenario_name(mp1, scenario), _with_scenario_name(mp2, scenario))
+            for (mp1, mp2), scenario in pairs
         ]
     reports += (play(scenario) for scenario in scenarios if not has_test(scenario))
     # If `make` cannot build a solution, every run has the same failed check. We keep only one.
-    checks = [*dict.fromkeys(check for one in reports for check in one.properties)]
-    unchecked = [name for one in reports for name in one.unchecked]
+    checks = [*dict.fromkeys(check for report in reports for check in report.properties)]
+    unchecked = [name for report in reports for name in report.unchecked]
     report = combine(seed, grades)
     return replace(
         report, properties=checks, unchecked=unchecked, unchanged=never_at_stake(reports)
@@ -106,7 +106,7 @@ def scenarios_to_grade(given: Sequence[Scenario]) -> list[Scenario]:
     A scenario is replaced only if its node implements an assignment. Settings that the user changed
     in the default scenario are carried over to the test scenarios.
     """
-    return [one for scenario in given for one in _in_place_of(scenario)]
+    return [graded for scenario in given for graded in _in_place_of(scenario)]
 
 
 def _in_place_of(scenario: Scenario) -> list[Scenario]:
@@ -116,16 +116,16 @@ def _in_place_of(scenario: Scenario) -> list[Scenario]:
 
         # If the code implements no assignment, we keep the scenario and check its properties.
         with suppress(ScenarioError):
-            own = scenario_of(code)
-            if scenario.timeline == own.timeline:
-                return [one.with_(**_varied(scenario, own)) for one in course_scenarios(code)]
+            default = scenario_of(code)
+            if scenario.timeline == default.timeline:
+                return [test.with_(**_varied(scenario, default)) for test in course_scenarios(code)]
     return [scenario]
 
 
-def _varied(scenario: Scenario, own: Scenario) -> dict[str, Any]:
-    values = {one.name: getattr(scenario, one.name) for one in fields(ScenarioSettings)}
-    varied = {name: value for name, value in values.items() if value != getattr(own, name)}
-    given = (pair for pair in scenario.constants if pair not in own.constants)
+def _varied(scenario: Scenario, default: Scenario) -> dict[str, Any]:
+    values = {field.name: getattr(scenario, field.name) for field in fields(ScenarioSettings)}
+    varied = {name: value for name, value in values.items() if value != getattr(default, name)}
+    given = (pair for pair in scenario.constants if pair not in default.constants)
     return varied | {name.lower(): value for name, value in given}
 
 

@@ -62,7 +62,8 @@ class CountedLog:
         completeness, accuracy = self._of_one(test)
         if test == "single":
             return [join, completeness, accuracy]
-        return [one.worth(EDITIONS[NEWEST_EDITION].drop_points) for one in (join, completeness)]
+        points = EDITIONS[NEWEST_EDITION].drop_points
+        return [result.worth(points) for result in (join, completeness)]
 
     def _join(self, test: MembershipTest) -> OfficialResult:
         peers, pairs = self._peers, int(np.count_nonzero(self._joined))

@@ -32,15 +32,15 @@ def with_expected_failures(
         if check.passed is False:
             return ()
         if kind := _OF_INVALID_KEY.get(check.id):
-            return [one for one in operations if one.kind == kind and one.key == INVALID_KEY]
+            return [op for op in operations if op.kind == kind and op.key == INVALID_KEY]
         if kind := _WITHOUT_QUORUM.get(check.id):
-            third = [one for one in operations if one.kind == kind][2:3]
-            return [one for one in third if crash_tick in (None, one.tick)]
+            third = [op for op in operations if op.kind == kind][2:3]
+            return [op for op in third if crash_tick in (None, op.tick)]
         return ()
 
     return Section.of(
         [
-            replace(check, expected_failures=tuple(one.transaction for one in expected(check)))
+            replace(check, expected_failures=tuple(op.transaction for op in expected(check)))
             for check in section.checks
         ]
     )

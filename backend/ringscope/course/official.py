@@ -107,7 +107,7 @@ def if_repeatable(scenario: Scenario, results: list[OfficialResult]) -> list[Off
     The node breaks them if, for example, its peers share state or behave nondeterministically.
     """
     if complaint := complaint_after(scenario):
-        return [_without_points(one.check, complaint) for one in results]
+        return [_without_points(result.check, complaint) for result in results]
     return results
 
 
@@ -150,11 +150,11 @@ def _scheduled_tick(check_id: str, scenario: Scenario) -> int | None:
     """
     test, _, step = check_id.partition(".")
     delay = scenario.schedule_delay
-    one, two, three, repaired, last = (tick + delay for tick in TEST_TICKS)
+    first, second, third, repaired, last = (tick + delay for tick in TEST_TICKS)
     end = last + scenario.operation_timeout + 1
     if test in ("read", "update"):
-        return {"1": two, "2": three, "3.1": repaired, "3.2": last, "4": end, "5": end}[step]
-    tested = {"create": INSERT_TICK + delay, "delete": one}.get(test)
+        return {"1": second, "2": third, "3.1": repaired, "3.2": last, "4": end, "5": end}[step]
+    tested = {"create": INSERT_TICK + delay, "delete": first}.get(test)
     return tested + scenario.operation_timeout + 1 if tested is not None else None
 
 
@@ -172,8 +172,8 @@ def read_log(text: str) -> list[LogLine]:
     lines: list[LogLine] = []
     tick = 0
     for number, line in enumerate(text.split("\n"), start=1):
-        own = tick_in(line)
-        tick = tick if own is None else own
+        line_tick = tick_in(line)
+        tick = tick if line_tick is None else line_tick
         lines.append(LogLine(number, tick, line))
     return lines[:-1] if lines and not lines[-1].text else lines
 

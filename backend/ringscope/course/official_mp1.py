@@ -158,9 +158,9 @@ def _accuracy(
     failed = _addresses(failures)
     mentions_failed = _address_matcher(failed, peers)
     named = len(split_words(failed)) == 1
-    false = [line for line in removals if named and not mentions_failed(line.text)]
+    false_removals = [line for line in removals if named and not mentions_failed(line.text)]
     seen = sum(1 for line in removals if mentions_failed(line.text))
-    passed = named and not false and (seen > 0 or peers == 1)
+    passed = named and not false_removals and (seen > 0 or peers == 1)
     reason: str | tuple[str, str]
     if not named:
         seen_failed = _failed_count(failed)
@@ -168,16 +168,16 @@ def _accuracy(
             "one failed peer in the log",
             f"{seen_failed}, so the rule cannot distinguish right from wrong removals",
         )
-    elif false:
-        first = _by_tick(false)[0].text.strip()
+    elif false_removals:
+        first = _by_tick(false_removals)[0].text.strip()
         reason = (
             f"no removal but that of {failed}",
-            f"{pluralize(len(false), 'other')}{ticks_of(false)}, first {first!r}",
+            f"{pluralize(len(false_removals), 'other')}{ticks_of(false_removals)}, first {first!r}",
         )
     else:
         reason = f"Only the failed peer {failed} was removed, in {pluralize(seen, 'line')}."
         reason += "" if passed else " The rule wants at least one."
-    evidence = _by_tick(false) or [*failures, *_by_tick(removals)]
+    evidence = _by_tick(false_removals) or [*failures, *_by_tick(removals)]
     return official_result(f"{test}.accuracy", passed, reason, evidence, decided=None)
 
 
@@ -225,15 +225,15 @@ def _multi_accuracy(
             wrong.append(f"{others[victim]} for {victim}")
         if is_capped and good == expected:
             break
-    false = _unrelated_lines(split_words(failed), removals, peers)
+    false_removals = _unrelated_lines(split_words(failed), removals, peers)
     reason = (
         f"exactly {pluralize(wanted, 'removal')} of other peers for each failed peer",
         f"that for {good} of {expected}"
         + (f"; {', '.join(wrong[:5])}" if wrong else "")
-        + (f"; false removal {false[0].text.strip()!r}" if false else ""),
+        + (f"; false removal {false_removals[0].text.strip()!r}" if false_removals else ""),
     )
     points = _share(good, expected) if expected else 10 * (not removals)
-    evidence = _by_tick(false) or [*failures, *_by_tick(removals)]
+    evidence = _by_tick(false_removals) or [*failures, *_by_tick(removals)]
     return official_result("multi.accuracy", points, reason, evidence, decided=None)
 
 

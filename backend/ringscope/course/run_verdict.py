@@ -87,22 +87,26 @@ def run_report(
     `points` is the pair of sections (MP1, MP2). `properties` is used only if `counts_properties` is
     true for the run, and `errors` only if it is false.
     """
-    scenario, offered, is_test = run.scenario, run.scenario.capabilities, course_test(run.scenario)
+    scenario, capabilities, is_test = (
+        run.scenario,
+        run.scenario.capabilities,
+        course_test(run.scenario),
+    )
     checks = []
-    if error := is_test and offered.make_error():
+    if error := is_test and capabilities.make_error():
         reason = f"`make` fails, so the course gives no points. {error}"
-        where, title = f"{offered.name}.make", f"Build of {offered.name}"
-        checks.append(Check(where, title, 0, 0, False, reason))
+        check_id, title = f"{capabilities.name}.make", f"Build of {capabilities.name}"
+        checks.append(Check(check_id, title, 0, 0, False, reason))
     if counts_properties(run):
         from ringscope.history.properties.evidence import lacking_evidence
 
         lacking = [] if is_test else lacking_evidence(scenario, properties)
         return _with_properties(Report(run.seed, *points, checks), run.name, properties, lacking)
     if errors.events:
-        where, title, tick = f"{run.name}.code", f"Code in {run.name}", errors.events[0].tick
+        check_id, title, tick = f"{run.name}.code", f"Code in {run.name}", errors.events[0].tick
         reason = f"{errors.text} {POINTS_SO_FAR}" if errors.stop else errors.text
         why = explain_stop(errors.stop) if errors.stop and errors.stop is errors.events[0] else None
-        checks.append(Check(where, title, 0, 0, False, reason, tick=tick, explanation=why))
+        checks.append(Check(check_id, title, 0, 0, False, reason, tick=tick, explanation=why))
     return Report(run.seed, *points, checks)
 
 
@@ -118,13 +122,15 @@ def _with_properties(
     in `lacking`.
     """
     checks, unchecked = [*report.properties], []
-    for one in properties:
-        where, title = f"{name}.{one.name}", f"{one.name.capitalize()} in {name}"
-        reason = one.text_with_count
-        checks.append(Check(where, title, 0, 0, one.passed, reason, tick=one.violated_at))
-        if one.is_unchecked and one not in lacking:
-            unchecked.append(where)
-    unchanged = [claim for one in properties for claim in one.unchanged]
+    for summary in properties:
+        check_id, title = f"{name}.{summary.name}", f"{summary.name.capitalize()} in {name}"
+        reason = summary.text_with_count
+        checks.append(
+            Check(check_id, title, 0, 0, summary.passed, reason, tick=summary.violated_at)
+        )
+        if summary.is_unchecked and summary not in lacking:
+            unchecked.append(check_id)
+    unchanged = [claim for summary in properties for claim in summary.unchanged]
     return replace(report, properties=checks, unchecked=unchecked, unchanged=unchanged)
 
 

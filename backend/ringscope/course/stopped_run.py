@@ -22,9 +22,12 @@ POINTS_SO_FAR = (
 
 def cause_of_stop(stop: NodeFailed) -> Cause:
     """Return the defect to report for a run that was stopped because it exceeded a limit."""
-    (name, title), place = _DEFECTS[stop.limit], f"{stop.file}:{stop.line}" if stop.line else ""
+    name, title = _DEFECTS[stop.limit]
+    location = f"{stop.file}:{stop.line}" if stop.line else ""
     finding = f"{stop.text} {POINTS_SO_FAR}"
-    return Cause(title, finding, kind="stop", place=place, tick=stop.tick, peer=stop.peer, id=name)
+    return Cause(
+        title, finding, kind="stop", place=location, tick=stop.tick, peer=stop.peer, id=name
+    )
 
 
 def explain_stop(stop: NodeFailed) -> LostPoints:

@@ -30,7 +30,7 @@ def verdict_of(reports: Sequence[Report]) -> GradingVerdict:
     Checks that a report lists in `unchecked` are ignored.
     """
     results = {check.passed for report in reports for check in _deciding(report)}
-    return worst_outcome(_OUTCOMES[one] for one in results)
+    return worst_outcome(_OUTCOMES[passed] for passed in results)
 
 
 def worst_outcome(outcomes: Iterable[GradingVerdict]) -> GradingVerdict:
@@ -44,7 +44,8 @@ def deciding_check(report: Report) -> Check | None:
     Checks that the report lists in `unchecked` are ignored.
     """
     checks = _deciding(report)
-    return next((one for wanted in (False, None) for one in checks if one.passed is wanted), None)
+    found = (check for wanted in (False, None) for check in checks if check.passed is wanted)
+    return next(found, None)
 
 
 def _alike(reports: Sequence[Report]) -> list[Report]:
@@ -62,8 +63,9 @@ def never_at_stake(reports: Sequence[Report]) -> list[str]:
 
     Reports without property checks are ignored.
     """
-    judged = [one.unchanged for one in reports if one.properties]
-    return [claim for some in judged[:1] for claim in some if all(claim in one for one in judged)]
+    per_report = [report.unchanged for report in reports if report.properties]
+    first = per_report[0] if per_report else ()
+    return [invariant for invariant in first if all(invariant in names for names in per_report)]
 
 
 def summary_of(reports: Sequence[Report]) -> str:
@@ -83,15 +85,16 @@ def headline_of(reports: Sequence[Report]) -> str:
         head += f" with {len(alike)} of {pluralize(len(reports), 'seed')}"
         head += "" if verdict == "passed" else f", such as seed {worst.seed}"
     if sections := [section for section in (worst.mp1, worst.mp2) if section.checks]:
-        won = " + ".join(str(section.total) for section in sections)
-        most = " + ".join(str(section.max) for section in sections)
-        head += f" ({won} of {most} points)"
+        earned = " + ".join(str(section.total) for section in sections)
+        maximum = " + ".join(str(section.max) for section in sections)
+        head += f" ({earned} of {maximum} points)"
     if deciding_check(worst):
         return f"{head}."
     if unchanged := never_at_stake(reports):
         head += f", but {quoted(unchanged)} {verb(len(unchanged), 'was', 'were')} never at stake"
-    missed = [one for one in worst.properties if one.id.endswith(".faults")]
-    unchecked = [name for name in worst.unchecked if all(name != one.id for one in missed)]
+    missed = [check for check in worst.properties if check.id.endswith(".faults")]
+    unchecked = [name for name in worst.unchecked if all(name != check.id for check in missed)]
     unchecked = [name for name in unchecked if not (unchanged and name.endswith(".invariant"))]
-    remarks = [f"Not checked: {join_words(unchecked, 6)}."] if unchecked else []
-    return " ".join([f"{head}.", *remarks, *(f"{one.title}: {one.reason}" for one in missed[:1])])
+    notes = [f"Not checked: {join_words(unchecked, 6)}."] if unchecked else []
+    notes += [f"{check.title}: {check.reason}" for check in missed[:1]]
+    return " ".join([f"{head}.", *notes])

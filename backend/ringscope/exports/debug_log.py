@@ -178,15 +178,16 @@ class DebugLog:
     def _members_removed(self, event: MembersRemoved) -> None:
         self._members_changed(event, "removed")
 
-    def _members_changed(self, event: MembersJoined | MembersRemoved, what: str) -> None:
+    def _members_changed(self, event: MembersJoined | MembersRemoved, verb: str) -> None:
         if self._peers_log:
             return
         if not self._members:
             others = np.not_equal(event.observers, event.members)
             self._left_out[len(self._lines)] += int(np.count_nonzero(others))
             return
-        middle, end = f" [{event.tick}] Node ", f" {what} at time {event.tick}"
-        observers, members = (map(address, _plain(one)) for one in (event.observers, event.members))
+        middle, end = f" [{event.tick}] Node ", f" {verb} at time {event.tick}"
+        observers = map(address, _plain(event.observers))
+        members = map(address, _plain(event.members))
         self._lines += [
             f" {observer}{middle}{member}{end}"
             for observer, member in zip(observers, members, strict=True)

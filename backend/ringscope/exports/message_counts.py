@@ -84,10 +84,10 @@ class MessageCounts:
     def _table(self, ticks: range) -> Counts:
         """Return the (sent, received) counts by peer and tick, with 0 before a peer joins."""
         table = np.zeros((self._peers, len(ticks), 2), np.int64)
-        for place, tick in enumerate(ticks):
+        for index, tick in enumerate(ticks):
             if tick in self._sent:
                 for column, counts in enumerate((self._sent[tick], self._received[tick])):
-                    table[: len(counts), place, column] = counts
+                    table[: len(counts), index, column] = counts
         return table
 
 

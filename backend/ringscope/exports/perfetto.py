@@ -89,8 +89,8 @@ def _names(size: int, first: int = 1) -> Iterator[TraceEvent]:
     """Yield the metadata events that name the processes and threads of peers `first` to `size`."""
     for peer in range(first, size + 1):
         names = (("process_name", 0, f"peer {peer}"), *_threads())
-        for what, thread, name in names:
-            yield _event("M", what, 0, peer, thread) | {"args": {"name": name}}
+        for kind, thread, name in names:
+            yield _event("M", kind, 0, peer, thread) | {"args": {"name": name}}
         order = {"sort_index": peer}
         yield _event("M", "process_sort_index", 0, peer, 0) | {"args": order}
 
@@ -200,8 +200,8 @@ def _instants(event: AnyEvent) -> Iterator[TraceEvent]:
         case ActionRejected(action=action, reason=reason):
             yield _instant(f"rejected: {action}", at - EVENT, 1, 0, "g") | {"args": {"why": reason}}
         case FaultBegan(fault=fault) | FaultEnded(fault=fault):
-            what = "begins" if isinstance(event, FaultBegan) else "ends"
-            yield _instant(f"{what}: {fault}", at - EVENT, 1, 0, "g")
+            verb = "begins" if isinstance(event, FaultBegan) else "ends"
+            yield _instant(f"{verb}: {fault}", at - EVENT, 1, 0, "g")
         case InvariantViolated():
             yield _instant(event.text, at, 1, 0, "g")
         case _:

@@ -45,20 +45,20 @@ def read_recording(path: str | PathLike[str]) -> Iterator[AnyEvent]:
     number = 0
     with open(path, "rb") as file:
         for number, line in enumerate(file, start=1):
-            place = f"{path}, line {number}"
+            location = f"{path}, line {number}"
             if line.startswith(BOM_UTF16_LE):
                 raise RecordingError(
                     f"{path} is UTF-16, as PowerShell's > writes it; export it again with --out"
                 )
             if not line.endswith(b"\n"):
-                raise RecordingError(f"{place}: the recording is cut off here; record it again")
+                raise RecordingError(f"{location}: the recording is cut off here; record it again")
             try:
                 event: AnyEvent = decoder.decode(line)
             except (msgspec.DecodeError, UnicodeDecodeError) as error:
-                raise RecordingError(f"{place}: not an event ({error})") from None
+                raise RecordingError(f"{location}: not an event ({error})") from None
             if (number == 1) is not isinstance(event, RunStarted):
                 raise RecordingError(
-                    f"{place}: a recording has RunStarted as its first event and only there, "
+                    f"{location}: a recording has RunStarted as its first event and only there, "
                     f"found {type(event).__name__}"
                 )
             yield event

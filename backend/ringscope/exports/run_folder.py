@@ -79,8 +79,8 @@ def _check_folder(folder: Path, scenario: Scenario, seed: int) -> None:
     from filecmp import cmp
     from tempfile import TemporaryDirectory
 
-    with TemporaryDirectory() as again:
-        write_run(scenario, seed, Path(again), recorded=False)
+    with TemporaryDirectory() as temporary:
+        write_run(scenario, seed, Path(temporary), recorded=False)
         for name, refusal in unknown.items():
-            if not cmp(folder / name, Path(again, name), shallow=False):
+            if not cmp(folder / name, Path(temporary, name), shallow=False):
                 raise refusal

@@ -57,7 +57,9 @@ class VectorClocks:
     def lines(self, tick: ComputedTick) -> Iterator[str]:
         """Advance the clocks through `tick`, and yield a ShiViz log line for each event in it."""
         sent, received, undelivered = self._messages.on_tick(tick)
-        yield from (self._receive(tick.number, one) for one in received if one.tick < tick.number)
+        for message in received:
+            if message.tick < tick.number:
+                yield self._receive(tick.number, message)
         for event in tick.events:
             for peer, text in peer_facts(event):
                 yield self._line(peer, tick.number, text)
@@ -69,7 +71,9 @@ class VectorClocks:
                 original = (message.layer, message.tick, message.original)
                 self._carried[message.position] = self._carried[original]
         # Some messages of a student's C++ arrive in the tick in which they are sent.
-        yield from (self._receive(tick.number, one) for one in received if one.tick == tick.number)
+        for message in received:
+            if message.tick == tick.number:
+                yield self._receive(tick.number, message)
         for message in (*sent, *undelivered):
             if message.position not in self._messages.in_flight:
                 self._carried.pop(message.position, None)

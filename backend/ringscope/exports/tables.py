@@ -58,7 +58,7 @@ def _messages(rerun: Rerun, span: range) -> Iterator[list[TableRow]]:
         yield [
             *(row(message, "received", tick.number) for message in received),
             *(row(message, "unheard", tick.number) for message in undelivered),
-            *(row(one, "lost" if one.fate == LOST else "cut", None) for one in lost),
+            *(row(message, "lost" if message.fate == LOST else "cut", None) for message in lost),
         ]
     yield [row(message, "under way", None) for message in tracker.in_flight.values()]
 
@@ -136,6 +136,6 @@ def _cell(value: object) -> object:
     A tuple of numbers is joined by spaces, and a tuple of texts becomes a CSV line within the cell.
     """
     if isinstance(value, tuple):
-        numbers = all(isinstance(one, int) for one in value)
+        numbers = all(isinstance(item, int) for item in value)
         return " ".join(map(str, value)) if numbers else _line(value).rstrip("\n")
     return f"'{value}" if isinstance(value, str) and value.startswith(_FORMULA) else value

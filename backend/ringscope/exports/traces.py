@@ -68,7 +68,8 @@ def peer_facts(event: AnyEvent) -> Iterator[tuple[int, str]]:
         case CopyDropped(peer=peer, key=key):
             yield peer, f"removes its copy of {key}"
         case NodeChanged(peer=peer, attributes=attributes):
-            yield peer, "has " + ", ".join(f"{name} = {one}" for name, one in attributes.items())
+            values = (f"{name} = {value}" for name, value in attributes.items())
+            yield peer, "has " + ", ".join(values)
         case NodeSaid(peer=peer, text=text):
             yield peer, f"says: {text}"
         case NodeFailed(peer=peer):

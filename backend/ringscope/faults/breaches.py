@@ -43,18 +43,15 @@ def total_lateness(fault: Fault, others: Iterable[Fault]) -> float:
 
     The delays of those faults in `others` that affect the same message are added.
     """
-    faults = [one for one in (fault, *others) if lateness(one)]
+    faults = [other for other in (fault, *others) if lateness(other)]
     if len(faults) < 2 or not lateness(fault):
         return lateness(fault)
-    named = {peer for one in faults for peer in one.peers}
-    peers = [
-        *sorted(named),
-        max(named, default=0) + 1,
-        max(named, default=0) + 2,
-    ]  # two for the rest
-    kinds = sorted({effect_of(one).kind for one in faults})
+    named = {peer for other in faults for peer in other.peers}
+    # Two extra peers represent all the peers that no fault names.
+    peers = [*sorted(named), max(named, default=0) + 1, max(named, default=0) + 2]
+    kinds = sorted({effect_of(other).kind for other in faults})
     return max(
-        sum(lateness(one) for one in faults if _meets(one, *message))
+        sum(lateness(other) for other in faults if _meets(other, *message))
         for message in product(kinds, peers, peers)
         if _meets(fault, *message)
     )
@@ -63,8 +60,8 @@ def total_lateness(fault: Fault, others: Iterable[Fault]) -> float:
 def _meets(fault: Fault, kind: str, source: int, target: int) -> bool:
     if isinstance(fault, SpeedFault):
         return fault.peer in (source, target)
-    links, own = vars(fault).get("links"), vars(fault).get("message")
-    return own in (None, kind) and (links is None or links.connects(source, target))
+    links, fault_kind = vars(fault).get("links"), vars(fault).get("message")
+    return fault_kind in (None, kind) and (links is None or links.connects(source, target))
 
 
 def is_steady_delay(fault: Fault) -> bool:
@@ -103,4 +100,4 @@ def still_delaying(faults: Iterable[tuple[Fault, int | None]], now: int) -> list
     Each fault is given with its end tick, or with None if it has not ended. The tick in which its
     last message arrives still counts, because a new fault can then delay that message again.
     """
-    return [one for one, end in faults if end is None or now <= end + effect_of(one).late[1]]
+    return [fault for fault, end in faults if end is None or now <= end + effect_of(fault).late[1]]

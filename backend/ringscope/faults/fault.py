@@ -158,14 +158,15 @@ class Fault(Action):
     def usage(cls) -> tuple[str, ...]:
         """Return example scenario lines for this fault class and its variants."""
         first, *last = super().usage()
-        return tuple(dict.fromkeys((first, *(one.line for one in cls.variants), *last)))
+        return tuple(dict.fromkeys((first, *(variant.line for variant in cls.variants), *last)))
 
     @property
     def name(self) -> str:
         """The display name: the title of the variant with the same keywords, or else `title`."""
-        own = _keywords(self.text)
-        titles = (self.usage()[0], self.title), *((one.line, one.title) for one in self.variants)
-        return next((title for line, title in titles if _keywords(line) == own), self.title)
+        words = _keywords(self.text)
+        variants = ((variant.line, variant.title) for variant in self.variants)
+        titles = (self.usage()[0], self.title), *variants
+        return next((title for line, title in titles if _keywords(line) == words), self.title)
 
     def apply(self, cluster: FaultContext) -> str | None:
         """Apply the fault to `cluster`.
@@ -205,8 +206,8 @@ class LastingFault(Fault):
     @property
     def label(self) -> str:
         """A very short text for the strength of the fault, such as `30 %`. It may be empty."""
-        signs = (field.kind.short_label(vars(self)[field.name]) for field in self.parameters())
-        return next(filter(None, signs), "")
+        labels = (field.kind.short_label(vars(self)[field.name]) for field in self.parameters())
+        return next(filter(None, labels), "")
 
     @property
     def random_stream(self) -> str | None:

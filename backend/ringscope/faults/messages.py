@@ -59,12 +59,12 @@ class MessageFault(NetworkFault):
 
     def _affect(self, effect: Effect) -> Effect:
         """Return `effect` restricted to this fault's message kind, links, chance and number."""
-        own = vars(self)
+        fields = vars(self)
         return effect._replace(
             kind=self.message,
-            links=own["links"],
-            probability=own.get("chance", 1.0),
-            only=own.get("number", 0),
+            links=fields["links"],
+            probability=fields.get("chance", 1.0),
+            only=fields.get("number", 0),
         )
 
 

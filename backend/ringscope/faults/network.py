@@ -363,6 +363,7 @@ def healing_alone(fault: Action, active: Sequence[Action]) -> str | None:
     a plain HEAL is enough.
     """
     for healer in HealOnly.__subclasses__():
-        if len(active) > 1 and [one for one in active if isinstance(one, healer.heals)] == [fault]:
+        healed = [other for other in active if isinstance(other, healer.heals)]
+        if len(active) > 1 and healed == [fault]:
             return healer.verb()
     return None

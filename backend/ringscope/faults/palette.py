@@ -70,27 +70,28 @@ def _forms(fault: type[Fault]) -> Iterator[FaultForm]:
     first = FaultVariant(fault.title, fault.usage()[0], fault.demo, _text(fault))
     lines = [_read(variant) for variant in fault.variants]
     # An optional field that a variant sets is left out of the other forms.
-    special = {
+    variant_fields = {
         field.name
         for field in fault.parameters()
         if any(vars(line)[field.name] != field.default for line in lines) and field.is_optional
     }
     # A search for a verb should find the form of that name first.
-    for variant in sorted((first, *fault.variants), key=lambda one: one.title != fault.__name__):
+    variants = sorted((first, *fault.variants), key=lambda entry: entry.title != fault.__name__)
+    for variant in variants:
         line = _read(variant)
-        asked: list[FaultField] = []
+        fields: list[FaultField] = []
         last_words = []
         for field in fault.parameters():
             value = vars(line)[field.name]
-            is_said = value != field.default
-            if is_said or field.name not in special:
-                asked += field.kind.form_fields(field.name, value if is_said else None, not is_said)
-            if is_said and field.kind.input_kind is None and field.keyword:
+            is_set = value != field.default
+            if is_set or field.name not in variant_fields:
+                fields += field.kind.form_fields(field.name, value if is_set else None, not is_set)
+            if is_set and field.kind.input_kind is None and field.keyword:
                 last_words.append(field.keyword)
         name = _NAMES.get(variant.title) or re.sub("[^a-z]+", "-", variant.title.lower())
         yield FaultForm(
             name, variant.title, fault.on, fault.verb(),
-            asked, variant.paragraph, variant.demo, _does(line), fault.ended_by,
+            fields, variant.paragraph, variant.demo, _does(line), fault.ended_by,
             " ".join(last_words), variant.paragraph.partition(" Watch ")[0],
         )  # fmt: skip
 
@@ -99,11 +100,11 @@ def _read(variant: FaultVariant) -> Fault:
     return cast(Fault, parse_action(variant.line, 0))
 
 
-def _does(line: Fault) -> FaultImpact:
-    if not isinstance(line, NetworkFault):
-        return line.does
-    some = np.arange(1, 11)
-    return line.effect(Peers(some, some)).does
+def _does(fault: Fault) -> FaultImpact:
+    if not isinstance(fault, NetworkFault):
+        return fault.does
+    peers = np.arange(1, 11)
+    return fault.effect(Peers(peers, peers)).does
 
 
 def _text(action: type[Action]) -> str:
@@ -139,4 +140,4 @@ def timeline_words() -> list[ConfWord]:
             for word, means in words.items():
                 example = next((line for line in lines if word in line.split()), lines[0])
                 keywords.setdefault(word, ConfWord(word, "keyword", example, means))
-    return [*verbs.values(), *(one for word, one in keywords.items() if word not in verbs)]
+    return [*verbs.values(), *(entry for word, entry in keywords.items() if word not in verbs)]

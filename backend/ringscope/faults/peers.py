@@ -40,7 +40,7 @@ class Crash(Fault):
         live = cluster.live_members()
         victims = self.victims(live, cluster) if live else ()
         for peer in victims:
-            cluster.fail(peer, isinstance(self, FailHalf))
+            cluster.fail(peer, group_failure=isinstance(self, FailHalf))
         return None if victims else "No live peer can be crashed for this."
 
     def validate(self, timeline: TimelineValidator) -> None:

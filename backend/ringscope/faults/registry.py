@@ -180,9 +180,9 @@ def usage(verb: str) -> str:
 
     The text includes the shortest example of each longer verb, such as `FAIL HALF` for `FAIL`.
     """
-    own = VERBS[verb].usage() if verb in VERBS else ()
+    examples = VERBS[verb].usage() if verb in VERBS else ()
     longer = [action.usage()[0] for other, action in VERBS.items() if other.startswith(f"{verb} ")]
-    *first, last = [*own, *longer]
+    *first, last = [*examples, *longer]
     return f"{', '.join(first)} or {last}" if first else last
 
 

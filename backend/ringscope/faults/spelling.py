@@ -115,8 +115,8 @@ def respell_action(
         return verb + _respell_arguments(rest, style or FileStyle())
     first = action.verb().count(" ")
     texts = {
-        place: parameter.is_optional
-        for place, parameter in enumerate(action.parameters(), first)
+        index: parameter.is_optional
+        for index, parameter in enumerate(action.parameters(), first)
         if isinstance(parameter.kind, TextType)
     }
     if texts:
@@ -153,16 +153,16 @@ def _respell_texts(
     following = [word[0].upper() for word in words[key + 1 : key + 3] if not word["comment"]]
     has_sign = len(following) == 2 and following[0] in _SIGNS and following[1] != "VIA"
     sign = words.pop(key + 1) if has_sign else None
-    for place, word in enumerate(words[: max(texts) + 1]):
-        is_remark = word[0] == "//" and texts.get(place) and words[place + 1 :]
-        is_via = re.fullmatch(r"(?i)via([:=]\d*)?" if texts.get(place) else "(?i)via", word[0])
-        if word["comment"] or is_via or is_remark:
+    for index, word in enumerate(words[: max(texts) + 1]):
+        is_comment = word[0] == "//" and texts.get(index) and words[index + 1 :]
+        is_via = re.fullmatch(r"(?i)via([:=]\d*)?" if texts.get(index) else "(?i)via", word[0])
+        if word["comment"] or is_via or is_comment:
             break
-        if place == key + 1 and word[0].endswith(",") and words[key][0].endswith(","):
+        if index == key + 1 and word[0].endswith(",") and words[key][0].endswith(","):
             style = style._replace(line_end=",")
-        spelled = _respell_word(word, place == key, style) if place in texts else word[0]
+        spelled = _respell_word(word, index == key, style) if index in texts else word[0]
         plain += text[end : word.start()] + spelled
-        end = sign.end() if sign and place == key else word.end()
+        end = sign.end() if sign and index == key else word.end()
     return plain + _respell_numbers(text[end:], action)
 
 
@@ -172,7 +172,7 @@ def _respell_arguments(text: str, style: FileStyle) -> str:
     for word in _WORD.finditer(text):
         if word["comment"] or re.fullmatch(r"(?i)via([:=]\d*)?|//", word[0]):
             break
-        plain += text[end : word.start()] + _respell_word(word, True, style)
+        plain += text[end : word.start()] + _respell_word(word, is_key=True, style=style)
         end = word.end()
     return plain + _respell_numbers(text[end:], Request)
 

@@ -153,4 +153,6 @@ class Countdown:
         if self._sent.of(fault.kind, to) < vars(fault)["number"]:
             return None
         self._on_strike(fault)
-        return () if fault.is_before else [one for one in targets if not to or one in to]
+        if fault.is_before:
+            return ()
+        return [target for target in targets if not to or target in to]

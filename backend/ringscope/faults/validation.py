@@ -78,8 +78,8 @@ class TimelineValidator:
         self._origin = f"line {line}" if line < INJECTED_LINE else "by hand"
         peer = getattr(action, "peer", getattr(action, "via", None))
         subject = action.verb().split()[0] if peer is None else f"peer {peer}"
-        lowest = max(self._changed_by.get(subject, 0), self._changed_by.get("HEAL", 0))
-        with suppress(ScenarioError) if lowest > line else nullcontext():
+        last_line = max(self._changed_by.get(subject, 0), self._changed_by.get("HEAL", 0))
+        with suppress(ScenarioError) if last_line > line else nullcontext():
             expect(self)
         if not isinstance(action, ClientOperation):
             self._changed_by[subject] = max(self._changed_by.get(subject, 0), line)
@@ -166,11 +166,13 @@ class TimelineValidator:
                 f"cannot begin at tick {self._tick}; end it by UNTIL {self._tick} or "
                 f"AT {self._tick} {window.ended_by} before"
             )
-        own = object() if slot is None else slot
-        self._windows[own] = _Window(fault, self._origin, inf if end is None else end, ended_by)
+        key = object() if slot is None else slot
+        self._windows[key] = _Window(fault, self._origin, inf if end is None else end, ended_by)
 
     def end_faults(self, which: Callable[[Action], bool]) -> bool:
         """End the active faults that match the predicate, and return whether there were any."""
-        active = [(slot, one) for slot, one in self._windows.items() if one.end > self._tick]
-        self._windows = {slot: one for slot, one in active if not which(one.fault)}
+        active = [
+            (slot, window) for slot, window in self._windows.items() if window.end > self._tick
+        ]
+        self._windows = {slot: window for slot, window in active if not which(window.fault)}
         return len(self._windows) < len(active)

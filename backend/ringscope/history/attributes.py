@@ -91,4 +91,4 @@ class AttributeTracker:
 
 
 def _role(values: dict[str, AttributeValue]) -> str:
-    return next((one for one in map(values.get, ROLE_ATTRIBUTES) if isinstance(one, str)), "")
+    return next((role for role in map(values.get, ROLE_ATTRIBUTES) if isinstance(role, str)), "")

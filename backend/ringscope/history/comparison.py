@@ -92,10 +92,10 @@ class Comparison(msgspec.Struct, frozen=True):
         lines = [f"Run {self.b} differs from run {self.a} from tick {self.differ_at} on.{note}"]
         lines += [f"- {line}" for line in self.actions_a] + [f"+ {line}" for line in self.actions_b]
         for pair in self.operations:
-            one = pair.a or pair.b
-            assert one is not None
+            shown = pair.a or pair.b
+            assert shown is not None
             ends = (_outcome_text(operation) for operation in (pair.a, pair.b))
-            lines.append(f"  {one.asked} at tick {one.started}: {' -> '.join(ends)}")
+            lines.append(f"  {shown.asked} at tick {shown.started}: {' -> '.join(ends)}")
         lines += [f"  {c.section} {c.check}: {c.a} -> {c.b} of {c.most}" for c in self.checks]
         marks = [*(("-", mark) for mark in self.marks_a), *(("+", mark) for mark in self.marks_b)]
         for sign, mark in sorted(marks, key=lambda pair: pair[1].tick):
@@ -138,7 +138,7 @@ def compare(
         differ_at: The number of ticks after which their states first differ, or None.
         settings: The differing settings, as returned by `changed_settings`.
     """
-    lines_a, lines_b = ([(one.tick, str(one)) for one in side.actions] for side in (a, b))
+    lines_a, lines_b = ([(action.tick, str(action)) for action in side.actions] for side in (a, b))
     only_a, only_b = _only(lines_a, lines_b), _only(lines_b, lines_a)
     marks_a, marks_b = (
         [replace(mark, why="") for mark in side.history.marks if mark.tick < until]
@@ -183,7 +183,7 @@ def divergence_ticks(a: Sequence[Action], b: Sequence[Action]) -> list[int]:
 
 def _by_tick(actions: Sequence[Action]) -> dict[int, list[str]]:
     grouped = groupby(actions, key=lambda action: action.tick)
-    return {tick: [str(action) for action in some] for tick, some in grouped}
+    return {tick: [str(action) for action in group] for tick, group in grouped}
 
 
 def _only(
@@ -216,7 +216,9 @@ def _operations(
     by_name_a, by_name_b = _by_name(a, until), _by_name(b, until)
     names = sorted(by_name_a.keys() | by_name_b.keys())
     pairs = [(by_name_a.get(name), by_name_b.get(name)) for name in names]
-    return [OperationDifference(one, two) for one, two in pairs if _end(one) != _end(two)]
+    return [
+        OperationDifference(first, other) for first, other in pairs if _end(first) != _end(other)
+    ]
 
 
 Name = tuple[int, str, str, int]

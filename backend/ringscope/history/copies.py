@@ -68,10 +68,10 @@ class CopyTracker:
         return self._replica_sets[key]
 
     def _walk(self, key: str) -> tuple[int, ...]:
-        around, found = self._around, dict[int, None]()
-        first = bisect_left(around, (self._placement.positions.of_key(key), 0))
-        for place in range(first, first + len(around)):
-            found[around[place % len(around)][1]] = None
+        ring, found = self._around, dict[int, None]()
+        first = bisect_left(ring, (self._placement.positions.of_key(key), 0))
+        for index in range(first, first + len(ring)):
+            found[ring[index % len(ring)][1]] = None
             if len(found) == self._replicas:
                 break
         return tuple(found)

@@ -171,15 +171,15 @@ class IncidentTracker:
             self.all[-1].action, self.all[-1].error = None, error
             return
         if event.within:
-            waiting = (one for one in self._active if isinstance(one, StepCrash))
-            line = next((one for one in waiting if one.sender == event.peer), None)
+            waiting = (crash for crash in self._active if isinstance(crash, StepCrash))
+            line = next((crash for crash in waiting if crash.sender == event.peer), None)
             self.all[-1].action, self.all[-1].within = line, event.within
             return
         # With the course's driver, a peer takes its turn before it crashes. The crash event then
         # comes after the action that caused it.
-        due = [one for one in self._crashing if one.tick == event.tick]
-        named = [one for one in due if getattr(one, "peer", None) == event.peer]
-        if found := named or [one for one in due if not hasattr(one, "peer")]:
+        due = [action for action in self._crashing if action.tick == event.tick]
+        named = [action for action in due if getattr(action, "peer", None) == event.peer]
+        if found := named or [action for action in due if not hasattr(action, "peer")]:
             self.all[-1].action = found[0]
 
     def _peer_left(self, event: PeerLeft) -> None:
@@ -208,12 +208,12 @@ class IncidentTracker:
 
         This works because an `ActionApplied` event comes after the events that the action caused.
         """
-        news = self.all[self._attributed :]
-        has_crashed = any(one.kind == "crashed" and one.began == event.tick for one in news)
+        recent = self.all[self._attributed :]
+        has_crashed = any(new.kind == "crashed" and new.began == event.tick for new in recent)
         is_lasting = isinstance(event.action, LastingFault)
         if _causes(event.action, "crashes") and not (has_crashed or is_lasting):
             self._crashing.append(event.action)
-        for incident in news:
+        for incident in recent:
             impact = _IMPACTS.get(incident.kind)
             if incident.began == event.tick and impact and _causes(event.action, impact):
                 incident.action = event.action

@@ -232,24 +232,24 @@ class MarkBuilder:
         members = np.asarray(event.members, np.int64)
         new = np.flatnonzero(~self._suspected.of(members))
         _, first = np.unique(members[new], return_index=True)
-        some = new[np.sort(first)].tolist()
+        indexes = new[np.sort(first)].tolist()
         self._suspected.add(members[new])
-        if len(some) > _MANY:
-            why = _why_detected(event, some[0])
-            self.marks.append(new_mark(event.tick, "suspected", count=len(some), why=why))
+        if len(indexes) > _MANY:
+            why = _why_detected(event, indexes[0])
+            self.marks.append(new_mark(event.tick, "suspected", count=len(indexes), why=why))
             return
-        for index in some:
+        for index in indexes:
             is_up = self._membership.is_up(int(event.members[index]))
             self._detected(event, index, "wrongly-suspected" if is_up else "suspected")
 
     def _members_removed(self, event: MembersRemoved) -> None:
-        removed, places = np.unique(np.asarray(event.members, np.int64), return_index=True)
+        removed, indexes = np.unique(np.asarray(event.members, np.int64), return_index=True)
         members = removed[~self._gone.of(removed)]
         if not len(members):
             return
         gone = members[self._membership.unlisted_members()[members - 1]]
         self._gone.add(gone)
-        first = places[np.searchsorted(removed, gone)].tolist()
+        first = indexes[np.searchsorted(removed, gone)].tolist()
         if len(gone) > _MANY:
             why = _why_detected(event, first[0])
             self.marks.append(new_mark(event.tick, "removed", count=len(gone), why=why))
@@ -306,11 +306,11 @@ class MarkBuilder:
         self.marks.append(new_mark(event.tick, "rejected", told=event.reason, detail=line))
 
     def _tick_ended(self, event: TickEnded) -> None:
-        for (detail, kind), some in self._operations.items():
-            if len(some) > FEW:
-                self.marks.append(new_mark(event.tick, kind, detail=detail, count=len(some)))
+        for (detail, kind), events in self._operations.items():
+            if len(events) > FEW:
+                self.marks.append(new_mark(event.tick, kind, detail=detail, count=len(events)))
             else:
-                self.marks += (self._operation_mark(kind, one) for one in some)
+                self.marks += (self._operation_mark(kind, operation) for operation in events)
         for transaction in self._over:
             self._requests.pop(transaction, None)
         self._operations.clear()

@@ -96,7 +96,7 @@ def _with_own_copies(cls: type[Measure], *_: object, **__: object) -> Measure:
 
 
 def _because(reason: str, *columns: str) -> tuple[tuple[str, str], ...]:
-    return tuple((one, reason) for one in columns)
+    return tuple((column, reason) for column in columns)
 
 
 def _lists_another(event: AnyEvent) -> bool:

@@ -211,8 +211,8 @@ def list_members(
     Pairs of a peer and itself are skipped. Each observer's entry in `digests` is kept equal to the
     XOR of the `weights` of the members that it lists.
     """
-    for place in range(len(observers)):
-        observer, member = observers[place], members[place]
+    for index in range(len(observers)):
+        observer, member = observers[index], members[index]
         if observer != member and listed[observer, member] != lists:
             listed[observer, member] = lists
             digests[observer] ^= weights[member]

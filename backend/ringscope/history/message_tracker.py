@@ -355,10 +355,10 @@ class MessageSelection:
                 for observer, member in zip(event.observers, event.members, strict=True)
                 if self._query.peer in (None, observer, member)
             ]
-            room = CHANGES_LISTED - len(self._changes)
+            capacity = CHANGES_LISTED - len(self._changes)
             how = _HOW[type(event)]
-            self._changes += [MembershipChange(event.tick, *pair, how) for pair in pairs[:room]]
-            self._more_changes += max(0, len(pairs) - room)
+            self._changes += [MembershipChange(event.tick, *pair, how) for pair in pairs[:capacity]]
+            self._more_changes += max(0, len(pairs) - capacity)
 
     def window(self) -> MessageWindow:
         """Return the messages collected so far as the result of the query."""
@@ -376,8 +376,8 @@ class MessageSelection:
             targets=[message.target for message in messages],
             fates=[message.fate for message in messages],
             arrivals=[message.arrival for message in messages],
-            keys=[some[:KEYS_LISTED] for some in keys],
-            more_keys=[max(0, len(some) - KEYS_LISTED) for some in keys],
+            keys=[all_keys[:KEYS_LISTED] for all_keys in keys],
+            more_keys=[max(0, len(all_keys) - KEYS_LISTED) for all_keys in keys],
             transactions=[message.transaction for message in messages],
             moments=self._changes,
             more_moments=self._more_changes,
@@ -387,10 +387,10 @@ class MessageSelection:
         query = self._query
         found = np.full(len(event.kinds), query.layer in (None, event.layer))
         if query.kind is not None:
-            alike = {
+            matches = {
                 kind: folded(kind) == folded(query.kind) for kind in dict.fromkeys(event.kinds)
             }
-            found &= np.array([alike[kind] for kind in event.kinds], bool)
+            found &= np.array([matches[kind] for kind in event.kinds], bool)
         if (query.peer, query.source, query.target) != (None, None, None):
             sources, targets = np.array(event.sources), np.array(event.targets)
             if query.peer is not None:

@@ -94,14 +94,14 @@ class NodeStateTracker:
         are used only if there is no such attribute.
         """
         values = {
-            name: {one.value for some in peers.values() for one in some}
+            name: {entry.value for seen in peers.values() for entry in seen}
             for name, peers in self._values.items()
-            if any(one.time > one.started for some in peers.values() for one in some)
+            if any(entry.time > entry.started for seen in peers.values() for entry in seen)
         }
         if self.said:  # The node's own sentences describe everything except its role.
             values = {name: values[name] for name in ROLE_ATTRIBUTES if name in values}
-        few = [name for name, some in values.items() if 1 < len(some) <= _FEW_VALUES]
-        words = [name for name in few if any(isinstance(one, str) for one in values[name])]
+        few = [name for name, seen in values.items() if 1 < len(seen) <= _FEW_VALUES]
+        words = [name for name in few if any(isinstance(value, str) for value in values[name])]
         return (words or [*filter(self._mostly_lasts, few)])[:_MAX_STATES]
 
     def _mostly_lasts(self, name: str) -> bool:
@@ -110,13 +110,13 @@ class NodeStateTracker:
         This is true for the id of a leader, but not for the id of the next peer to ping.
         """
         peers = self._values[name].values()
-        brief = sum(b.time - a.time < _LASTING_TICKS for some in peers for a, b in pairwise(some))
+        brief = sum(b.time - a.time < _LASTING_TICKS for seen in peers for a, b in pairwise(seen))
         return 2 * brief <= sum(map(len, peers))
 
     def value(self, name: str, peer: int, time: int) -> AttributeValue:
         """Return the attribute `name` of a running `peer` after `time` ticks, or None if unset."""
         values = self._values[name].get(peer, [])
-        index = bisect_right(values, time, key=lambda one: one.time) - 1
+        index = bisect_right(values, time, key=lambda entry: entry.time) - 1
         if index < 0 or any(values[index].time < start <= time for start in self._starts[peer]):
             return None
         return values[index].value
@@ -134,7 +134,7 @@ class NodeStateTracker:
             for value in [self.value(name, change.peer, change.time)]
             if value not in (None, self.value(name, change.peer, change.since - 1))
         }
-        return dict(sorted(new.items(), key=lambda one: one[1] == change.peer))
+        return dict(sorted(new.items(), key=lambda item: item[1] == change.peer))
 
     def changes(self) -> list[StateChange]:
         """Return the changes of all state attributes in chronological order.
@@ -142,18 +142,22 @@ class NodeStateTracker:
         The first value after a peer's start does not count as a change.
         """
         found = (
-            one for name in self.states for p in self._values[name] for one in self._of(name, p)
+            change
+            for name in self.states
+            for peer in self._values[name]
+            for change in self._of(name, peer)
         )
         return sorted(found, key=lambda change: change[:3])
 
     def _of(self, name: str, peer: int) -> Iterator[StateChange]:
         values, settled = self._values[name][peer], 0
-        for index, (one, after) in enumerate(zip(values, [*values[1:], None], strict=True)):
-            if one.started != values[settled].started:
+        for index, (new, after) in enumerate(zip(values, [*values[1:], None], strict=True)):
+            if new.started != values[settled].started:
                 settled = index
-            if after and after.started == one.started and after.time - one.time < _LASTING_TICKS:
+            if after and after.started == new.started and after.time - new.time < _LASTING_TICKS:
                 continue
-            if one.value != values[settled].value:
+            if new.value != values[settled].value:
                 before = [old.value for old in values[settled:index]]
-                yield StateChange(one.time, peer, name, one.value, values[settled + 1].time, before)
+                since = values[settled + 1].time
+                yield StateChange(new.time, peer, name, new.value, since, before)
             settled = index

@@ -26,8 +26,8 @@ class Observations:
     def on_event(self, event: object) -> None:
         """Record `event` if it reports an observation of the simulated operating system."""
         if isinstance(event, NodeSaid) and event.observed:
-            one = self._found.setdefault((event.observed, event.place), Observation(event, []))
-            one.peers.extend({event.peer} - {*one.peers})
+            found = self._found.setdefault((event.observed, event.place), Observation(event, []))
+            found.peers.extend({event.peer} - {*found.peers})
 
     @property
     def all(self) -> Sequence[Observation]:

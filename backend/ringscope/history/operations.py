@@ -136,21 +136,23 @@ class OperationTracker:
         )
 
     def _answered(self, event: ReplicaAnswered) -> None:
-        if known := self.operations.get(event.transaction):
-            answers = (*known.answers, ReplicaAnswer(event.tick, event.peer, event.ok))
-            self._update(replace(known, answers=answers))
+        if operation := self.operations.get(event.transaction):
+            answers = (*operation.answers, ReplicaAnswer(event.tick, event.peer, event.ok))
+            self._update(replace(operation, answers=answers))
 
     def _forwarded(self, event: OperationForwarded) -> None:
-        known = self.operations.get(event.transaction)
-        if known and len(known.path) < MAX_PATH:
-            path = (*known.path, Hop(event.tick, event.source, event.target))
-            self._update(replace(known, path=path))
+        operation = self.operations.get(event.transaction)
+        if operation and len(operation.path) < MAX_PATH:
+            path = (*operation.path, Hop(event.tick, event.source, event.target))
+            self._update(replace(operation, path=path))
 
     def _ended(self, event: OperationEnded) -> None:
-        if known := self.operations.get(event.transaction):
-            value = known.value if event.value is None else event.value
+        if operation := self.operations.get(event.transaction):
+            value = operation.value if event.value is None else event.value
             ended, outcome, logged = event.tick, event.outcome, event.logged
-            self._update(replace(known, ended=ended, outcome=outcome, value=value, logged=logged))
+            self._update(
+                replace(operation, ended=ended, outcome=outcome, value=value, logged=logged)
+            )
 
     def _sent(self, event: _OperationMessagesSent) -> None:
         """Classify each message as a request or a reply, and record each replica's first reply.
@@ -162,18 +164,18 @@ class OperationTracker:
         for transaction, kind, source, target in event.messages:
             if (requests := self._requests.get(transaction)) is None:
                 continue
-            known = self.operations[transaction]
-            if known.replies is None:
-                self._update(known := replace(known, replies=()))
-            is_to_coordinator = source != target == known.coordinator
+            operation = self.operations[transaction]
+            if operation.replies is None:
+                self._update(operation := replace(operation, replies=()))
+            is_to_coordinator = source != target == operation.coordinator
             is_sent_back = requests.get((target, source), kind) != kind
             if not (target == 0 or is_to_coordinator or is_sent_back):
                 requests.setdefault((source, target), kind)
-            elif source in known.replicas:
-                replies = known.replies or ()
+            elif source in operation.replicas:
+                replies = operation.replies or ()
                 if source not in [reply.source for reply in replies]:
                     self._update(
-                        replace(known, replies=(*replies, Hop(event.tick, source, target)))
+                        replace(operation, replies=(*replies, Hop(event.tick, source, target)))
                     )
 
     def _forget_requests(self, ended_before: int) -> None:

@@ -88,10 +88,10 @@ class Presence:
     def _started(self, event: PeerStarted) -> None:
         peer, now, before = event.peer, event.tick, self.lives.get(event.peer)
         since = before.remembers_since if before and event.keeps_store and self._uses_disk else now
-        life = Life(now, "new", event.keeps_store, since)
+        incarnation = Life(now, "new", event.keeps_store, since)
         if peer in self.roster:
-            life.origin = "back" if peer in self.crashed else "first"
-        self.lives[peer] = self.up[peer] = life
+            incarnation.origin = "back" if peer in self.crashed else "first"
+        self.lives[peer] = self.up[peer] = incarnation
         self.running.add(peer)
         self.roster.add(peer)
         self.down.discard(peer)
@@ -99,14 +99,14 @@ class Presence:
         self.changed = now
 
     def _leaving(self, event: PeerLeaving) -> None:
-        if life := self.up.get(event.peer):
-            life.is_leaving = True
+        if incarnation := self.up.get(event.peer):
+            incarnation.is_leaving = True
         self.running.discard(event.peer)
         self.changed = event.tick
 
     def _stopped(self, event: PeerFailed | PeerLeft) -> None:
-        if life := self.up.pop(event.peer, None):
-            life.stopped = event.tick
+        if incarnation := self.up.pop(event.peer, None):
+            incarnation.stopped = event.tick
         self.running.discard(event.peer)
         self.down.add(event.peer)
         if isinstance(event, PeerFailed):

@@ -89,7 +89,7 @@ class Wait(NamedTuple):
             return ()
         steps = self._steps(name_peers)
         title = " and ".join(words for words, _ in steps).capitalize()
-        harmless = Cure.of(title, [line for _, some in steps for line in some])
+        harmless = Cure.of(title, [line for _, step_lines in steps for line in step_lines])
         if not (lines := self._forgetting):
             return (harmless,)
         whom = name_peers(self.down)
@@ -168,24 +168,28 @@ class WaitTracker:
 
         `obstacles` are the faults of the run so far that can hinder communication.
         """
-        scenario, active = self._scenario, [one for one in obstacles if one.incident.ended is None]
+        scenario = self._scenario
+        active = [obstacle for obstacle in obstacles if obstacle.incident.ended is None]
         # A fault with an end tick needs no fix.
         endless = [
-            one for one in active if one.incident.fault and one.incident.fault.end_tick is None
+            obstacle
+            for obstacle in active
+            if obstacle.incident.fault and obstacle.incident.fault.end_tick is None
         ]
-        paused = {one.incident.peer for one in endless if isinstance(one.incident.fault, Pause)}
-        cuts = [one for one in endless if isinstance(one.incident.fault, Cut | Split)]
+        incidents = (obstacle.incident for obstacle in endless)
+        paused = {incident.peer for incident in incidents if isinstance(incident.fault, Pause)}
+        cuts = [cut for cut in endless if isinstance(cut.incident.fault, Cut | Split)]
         needed = self.quorum(max(scenario.read_quorum, scenario.write_quorum))
         side = _largest_side(self.roster - self.crashed - paused, cuts, needed)
         if len(side) < needed:
             return self.wait_for(sorted(self.roster - side), "quorum", active)
-        reports = (one for one in self._reported.values() if one.peer not in paused)
+        reports = (report for report in self._reported.values() if report.peer not in paused)
         # A peer that waits after an outage hands no keys over, so its report is the root cause.
-        for one in sorted(reports, key=lambda one: one.reason != "outage"):
+        for report in sorted(reports, key=lambda report: report.reason != "outage"):
             # We ignore peers that were just restarted or forgotten, because that wait ends soon.
-            awaited = [p for p in one.awaited if p in (self.roster if active else self.crashed)]
+            awaited = [p for p in report.awaited if p in (self.roster if active else self.crashed)]
             if awaited:
-                return self.wait_for(awaited, one.reason, active)._replace(wiped=one.wiped)
+                return self.wait_for(awaited, report.reason, active)._replace(wiped=report.wiped)
         return None
 
     def wait_for(
@@ -196,14 +200,14 @@ class WaitTracker:
     ) -> Wait:
         """Build the `Wait` for the `awaited` peers, given the currently active `obstacles`."""
         down = self.crashed.intersection(awaited) if reason == "hand-over" else self.crashed
-        faults = [one.incident.fault for one in obstacles]
-        paused = {one.peer for one in faults if isinstance(one, Pause)}
+        faults = [obstacle.incident.fault for obstacle in obstacles]
+        paused = {fault.peer for fault in faults if isinstance(fault, Pause)}
         # Loss and delay count only if an awaited peer is running, so that its messages must be lost
         # or late.
         is_unheard = not (self.crashed | paused).issuperset(awaited)
         is_cut = any(
-            not isinstance(fault, Pause) and (is_unheard or not (one.loss or one.delay))
-            for one, fault in zip(obstacles, faults, strict=True)
+            not isinstance(fault, Pause) and (is_unheard or not (obstacle.loss or obstacle.delay))
+            for obstacle, fault in zip(obstacles, faults, strict=True)
         )
         can_forget = self._scenario.rules > 7 and bool(self.running)
         return Wait(awaited, reason, sorted(down), can_forget, paused=sorted(paused), is_cut=is_cut)
@@ -217,8 +221,8 @@ def _largest_side(peers: set[int], cuts: Sequence["Obstacle"], enough: int) -> s
     if not cuts or len(peers) > _MAX_COMPARED:
         return peers
     largest: set[int] = set()
-    for one in sorted(peers):
-        reached = (p for p in peers if p == one or not any(c.is_between(one, p) for c in cuts))
+    for peer in sorted(peers):
+        reached = (p for p in peers if p == peer or not any(c.is_between(peer, p) for c in cuts))
         largest = max(largest, set(islice(reached, enough)), key=len)
         if len(largest) == enough:
             break

@@ -54,7 +54,8 @@ class Recording:
                 kept = len(self._calls)
                 computed = ComputedTick(cluster, now, cluster.step())
                 self._tape_of[now] = len(self._tapes) - 1
-                self.crashes += (one for one in computed.events if isinstance(one, NodeFailed))
+                events = computed.events
+                self.crashes += (event for event in events if isinstance(event, NodeFailed))
                 if now == sent:
                     self._find(computed, message)
                 if now == tick:
@@ -63,19 +64,21 @@ class Recording:
                     self._calls[kept:] = filter(self._has_message, self._calls[kept:])
 
     def _find(self, tick: ComputedTick, message: str | None) -> None:
-        for one in MessageTracker().on_tick(tick).sent:
+        for sent in MessageTracker().on_tick(tick).sent:
             # Messages of the built-in membership protocol do not come from the student's code.
-            is_own = one.layer == "store" or self._inputs.scenario.membership == "NODE"
-            if one.id == message and is_own:
-                self._content = tick.cluster.network.sent_in(one.layer)[one.original][2]
+            is_own = sent.layer == "store" or self._inputs.scenario.membership == "NODE"
+            if sent.id == message and is_own:
+                self._content = tick.cluster.network.sent_in(sent.layer)[sent.original][2]
 
     def _has_message(self, call: CppCall) -> bool:
-        return any(one and one[2] is self._content for one in (call.handled, *call.sent))
+        return any(
+            envelope and envelope[2] is self._content for envelope in (call.handled, *call.sent)
+        )
 
     def replay(self, stop: Stop) -> Replay:
         """Return the recorded input and settings that a debugger needs to replay up to `stop`."""
         tape = b"".join(self._tapes[self._tape_of[stop.tick]])
-        has_loop = any(one.is_endless for one in self.crashes)
+        has_loop = any(crash.is_endless for crash in self.crashes)
         return Replay(tape, self._inputs.seed, self._host.conf, stop, has_loop)
 
     def stop_at_crash(self) -> Stop:
@@ -97,10 +100,10 @@ class Recording:
             raise QueryError(f"the run has the ticks 0 to {self._inputs.ticks - 1}, and no {tick}")
         if peer > len(self._up) or not self._up[peer - 1]:
             raise QueryError(f"peer {peer} does not run at tick {tick}; choose another")
-        crashes = [one for one in self.crashes if (one.tick, one.peer) == (tick, peer)]
+        crashes = [crash for crash in self.crashes if (crash.tick, crash.peer) == (tick, peer)]
         if location or crashes:
             return Stop(tick, peer, location) if location else _at_crash(crashes[0])
-        calls = [one for one in self._calls if (one.tick, one.peer) == (tick, peer)]
+        calls = [call for call in self._calls if (call.tick, call.peer) == (tick, peer)]
         usual = "nodeLoop" if self._inputs.scenario.membership == "NODE" else "checkMessages"
         return Stop(tick, peer, _method(max(calls, key=_interest).name if calls else usual))
 
@@ -117,9 +120,9 @@ class Recording:
                 if line := self._line_after_taking(call.name):
                     return Stop(call.tick, call.peer, line, call.place)
                 return Stop(call.tick, call.peer, _method(call.name))
-        sender, places = self._calls[0], self._host.code.lines.of(content.stack)
-        where = f"{basename(places[0].file)}:{places[0].line}" if places else _method(sender.name)
-        return Stop(sender.tick, sender.peer, where, sender.place if places else None)
+        sender, frames = self._calls[0], self._host.code.lines.of(content.stack)
+        where = f"{basename(frames[0].file)}:{frames[0].line}" if frames else _method(sender.name)
+        return Stop(sender.tick, sender.peer, where, sender.place if frames else None)
 
     def _line_after_taking(self, function: str) -> str:
         sources = self._host.code.sources
@@ -151,6 +154,6 @@ def _interest(call: CppCall) -> tuple[bool, ...]:
     Client calls rank highest, then calls that log a change, then store work, and then gossip.
     """
     is_named = call.name not in (wire.FUNCTIONS[wire.CONSTRUCT], "recvLoop", "findNodes")
-    logs = any(one[0] in (wire.MEMBER, wire.RESULT) for one in call.records)
+    logs = any(record[0] in (wire.MEMBER, wire.RESULT) for record in call.records)
     works = call.name not in _OF_MP1 and bool(call.handled or call.sent)
     return is_named, call.name.startswith("client"), logs, works, call.name in _OF_MP1

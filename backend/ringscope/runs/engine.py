@@ -179,7 +179,7 @@ class RunEngine:
         if final:
             properties = summarize_properties(self.history_builder.property_changes)
             verdict = RunVerdict.of(self._inputs, (mp1, mp2), properties, self.judge.errors)
-        started = [one for one in self._operations if one.tick < tick]
+        started = [operation for operation in self._operations if operation.tick < tick]
         mp2 = with_expected_failures(mp2, started, TEST_TICKS[2] + scenario.schedule_delay)
         note = grading_note(scenario)
         if injected:
@@ -191,9 +191,10 @@ class RunEngine:
 
     def _lacking_at(self, tick: int) -> tuple[str, ...]:
         changes = self.history_builder.property_changes
-        if (known := bisect_right(changes, tick, key=lambda one: one.tick)) not in self._lacking:
+        known = bisect_right(changes, tick, key=lambda change: change.tick)
+        if known not in self._lacking:
             lacking = lacking_evidence(self.cluster.scenario, summarize_properties(changes[:known]))
-            self._lacking = {known: tuple(one.name for one in lacking)}
+            self._lacking = {known: tuple(summary.name for summary in lacking)}
         return self._lacking[known]
 
     def _misfit(self, tick: int) -> str:
@@ -207,7 +208,8 @@ class RunEngine:
             f"The course's test reckons with {count(expected, 'crash', 'crashes')}, so it no "
             f"longer fits this run with {crashes}."
         )
-        latest = {one.name: one.standing for one in self.history().properties if one.tick <= tick}
+        changes = self.history().properties
+        latest = {change.name: change.standing for change in changes if change.tick <= tick}
         if latest.get("completeness") == latest.get("accuracy") == "holds":
             return f"The protocol did right: it removed all crashed peers, and no others. {misfit}"
         return misfit
@@ -225,7 +227,7 @@ class RunEngine:
         """
         scenario = self.cluster.scenario
         if not has_ended:
-            return [one._replace(decided_at=None) for one in evaluate_rules(scenario, [])]
+            return [result._replace(decided_at=None) for result in evaluate_rules(scenario, [])]
         if scenario.peers > MAX_MEMBERSHIP_PEERS:
             return self.judge.results()
         if not self._last_results:

@@ -41,7 +41,7 @@ class WorkloadInfo(msgspec.Struct, frozen=True):
         """Describe `workload` for the dashboard."""
         key, kinds = [()] * workload.has_keys, workload.handled
         choices = {
-            kind: [*key, *(one.choices for one in workload.operations[kind].arguments)]
+            kind: [*key, *(argument.choices for argument in workload.operations[kind].arguments)]
             for kind in kinds
         }
         return cls(workload.name, workload.rule, [*map(workload.usage, kinds)], choices)
@@ -116,10 +116,10 @@ def action_info(action: Action) -> ActionInfo:
     tick, text, peers, words = action.tick, action.text, peers_of(action), deed_of(action)
     # All requests of a workload have the same class, so the verb must come from the line.
     if not isinstance(action, Fault):
-        return ActionInfo(tick, text.split()[0], peers, words, "", text, None, False)
+        return ActionInfo(tick, text.split()[0], peers, words, "", text, None, is_fault=False)
     deed = deed_before_peers(action)
     until = action.end_tick if isinstance(action, LastingFault) else None
-    return ActionInfo(tick, action.verb(), peers, words, deed, text, until, True)
+    return ActionInfo(tick, action.verb(), peers, words, deed, text, until, is_fault=True)
 
 
 class RunInfo(msgspec.Struct, frozen=True):
@@ -260,7 +260,7 @@ def _node_info(scenario: Scenario) -> NodeInfo | None:
     code = scenario.code
     if code is None:
         return None
-    one, features = scenario.workload, features_under(code, scenario.rules)
+    workload, features = scenario.workload, features_under(code, scenario.rules)
     return NodeInfo(
         code.name,
         code.reference,
@@ -268,7 +268,7 @@ def _node_info(scenario: Scenario) -> NodeInfo | None:
         scenario.capabilities.messages or (),
         features.uses_ring,
         "protocol" if scenario.membership != "NODE" else "node" if features.keeps_members else None,
-        WorkloadInfo.of(one) if one else None,
+        WorkloadInfo.of(workload) if workload else None,
         code.language,
         scenario.capabilities.gossip,
         scenario.capabilities.words.source,

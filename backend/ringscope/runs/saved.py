@@ -119,11 +119,11 @@ def save_run(
     wrong = {key.misplaced[-1] for key in keys.keys if key.misplaced}
     worst_first = sorted(
         history.operations,
-        key=lambda one: (one.transaction not in wrong, one.outcome in (None, "success")),
+        key=lambda op: (op.transaction not in wrong, op.outcome in (None, "success")),
     )
-    explanations = explain(rerun, [one.transaction for one in worst_first[:MAX_EXPLAINED]])
+    explanations = explain(rerun, [op.transaction for op in worst_first[:MAX_EXPLAINED]])
     why = {f"operation={transaction}": answer for transaction, answer in explanations.items()}
-    violated = {one.name for one in history.properties if one.standing == "violated"}
+    violated = {change.name for change in history.properties if change.standing == "violated"}
     for name in sorted(violated):
         why[f"violated={name}"] = with_output(WhyProperty(name).answer(rerun), rerun)
     why, other_runs = _with_other_runs(why, inputs, history, yield_now)
@@ -145,18 +145,18 @@ def _with_other_runs(
     Returns the explanations, with `other_run` set where a run was computed, and the runs by
     `other_run`.
     """
-    ends = {one.transaction: one.ended for one in history.operations}
+    ends = {op.transaction: op.ended for op in history.operations}
     confs: dict[tuple[str, ...], str] = {}  # The scenario text for each set of causes.
     ticks: dict[str, set[int]] = {}
     found = dict(why)
-    for query, one in sorted(why.items(), key=lambda item: item[0].startswith("operation=")):
-        causes = tuple(one.without)
+    for query, answer in sorted(why.items(), key=lambda item: item[0].startswith("operation=")):
+        causes = tuple(answer.without)
         if causes and causes not in confs and len(ticks) < MAX_OTHER_RUNS:
-            confs[causes] = with_other_run(one, inputs).other_run
+            confs[causes] = with_other_run(answer, inputs).other_run
         if conf := confs.get(causes):
-            shown = one.tick, ends.get(one.transaction), *(step.tick for step in one.steps)
+            shown = answer.tick, ends.get(answer.transaction), *(step.tick for step in answer.steps)
             ticks.setdefault(conf, set()).update(tick for tick in shown if tick is not None)
-            found[query] = replace(one, other_run=conf)
+            found[query] = replace(answer, other_run=conf)
     others = {
         conf: _other_run(RunInputs.of(parse_scenario(conf, inputs.name)), shown, yield_now)
         for conf, shown in ticks.items()

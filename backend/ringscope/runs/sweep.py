@@ -29,12 +29,12 @@ def combinations(values: Mapping[str, Sequence[T]]) -> list[dict[str, T]]:
 def note_varied(variant: Scenario, fields: Collection[str]) -> list[str]:
     """Return a note for each swept setting in `fields` that has no effect in `variant`."""
     settings = variant.settings.values()
-    return variant.note_settings([one.name for one in settings if one.field in fields])
+    return variant.note_settings([setting.name for setting in settings if setting.field in fields])
 
 
 def note_empty(measures: Sequence[type[Measure]], runs: Sequence[Numbers]) -> list[str]:
     """Return sentences that explain why some columns of `measures` are None in all `runs`."""
-    reasons = {name: why for one in measures for name, why in getattr(one, "why_empty", ())}
+    reasons = {name: why for measure in measures for name, why in getattr(measure, "why_empty", ())}
     by_reason: dict[str, list[str]] = {}
     for name, why in reasons.items():
         if {run[name] for run in runs if name in run} == {None}:
@@ -50,12 +50,12 @@ def measure_run(measures: Sequence[type[Measure]], run: RunInputs) -> Numbers:
     before = _class_state(measures)
     observers, errors = [measure(run.scenario) for measure in measures], NodeErrors()
     with deferred_gc():
-        run.play([*observers, errors], trace=any(one.needs_messages for one in observers))
+        run.play([*observers, errors], trace=any(observer.needs_messages for observer in observers))
     for name, value in _class_state(measures).items():
         if before.get(name) != value:
             _warn_of_sharing(name)
     of_node = {"errors": len(errors.events)} if run.scenario.code else {}
-    return merge_columns([*(one.result() for one in observers), of_node])
+    return merge_columns([*(observer.result() for observer in observers), of_node])
 
 
 def _class_state(measures: Sequence[type[Measure]]) -> dict[str, str]:
