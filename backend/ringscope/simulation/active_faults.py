@@ -1,4 +1,8 @@
-"""The active faults: begin and end, effect in each tick, and view for the page."""
+"""Track the faults that last for some time, such as a partition or a pause.
+
+This module begins and ends these faults, applies them in each tick, and describes them for the
+dashboard.
+"""
 
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, NamedTuple
@@ -22,25 +26,35 @@ from ringscope.simulation.strikes import Strikes
 if TYPE_CHECKING:
     from ringscope.nodes.interruption import CrashPoint
 
-#: Links between more places than this, as on the ring of a large cluster, are not listed.
+#: The links of a fault are not listed if it divides the peers into more locations than this, as it
+#: can on the ring of a large cluster.
 PLACES_SHOWN = 100
 
 
 class LinkGroup(msgspec.Struct, frozen=True, gc=False):
-    """All links from one of `sources` to one of `targets`, in that direction; empty: all peers."""
+    """The directed network links from each peer in `sources` to each peer in `targets`.
+
+    An empty list stands for all peers.
+    """
 
     sources: Sequence[int]
     targets: Sequence[int]
 
 
 class FaultView(msgspec.Struct, frozen=True, gc=False):
-    """An active fault, from tick `since` to `until` - 1 (null: until it is ended).
+    """An active fault, as the dashboard shows it.
 
-    line: the timeline line that began it; ends: the line that ends it, without its tick.
-    title: its name in the palette; says: what it does; label: its amount, in as few characters as
-    possible.
-    does: kind of its effect, which decides how it is drawn.
-    peers: peers that it affects themselves; links: links whose messages it affects now.
+    Attributes:
+        line: The timeline line that began the fault.
+        title: The name of the fault in the dashboard's palette.
+        says: A sentence that describes what the fault does.
+        label: A very short text for the size of the fault, such as "30 %".
+        does: The kind of effect, which decides how the fault is drawn.
+        peers: The peers that the fault affects directly.
+        links: The network links whose messages the fault affects in this tick.
+        since: The tick in which the fault began.
+        until: The first tick in which the fault is over, or null if it has no scheduled end.
+        ends: The timeline line that would end the fault, without its tick.
     """
 
     line: str
@@ -56,7 +70,13 @@ class FaultView(msgspec.Struct, frozen=True, gc=False):
 
 
 class _ActiveFault(NamedTuple):
-    """A fault, the key of its random stream, the live members when it began, and its effect."""
+    """A fault that has begun and has not ended yet.
+
+    Attributes:
+        key: The key of the fault's random stream.
+        live: The peers that were live members when the fault began.
+        effect: What the fault does to messages, or None if it is not a network fault.
+    """
 
     fault: LastingFault
     key: int
@@ -67,8 +87,10 @@ class _ActiveFault(NamedTuple):
 class ActiveFaults:
     """The active faults of a cluster, in the order in which they began.
 
-    reads_clock: whether the code of the peers ever looks at the time that it is given.
-    crash_points: see `Ports`.
+    Attributes:
+        reads_clock: Whether the peers' code may read its clock. If not, a clock skew is never
+            reported as taking effect.
+        crash_points: Maps a peer to a callback that decides whether it crashes at a send.
     """
 
     reads_clock = True
@@ -78,22 +100,26 @@ class ActiveFaults:
     ):
         self._cluster, self._network, self._seed, self._emit = cluster, network, seed, emit
         self._faults: list[_ActiveFault] = []
-        self._restarts: list[tuple[int, int]] = []  # (tick, peer) of scheduled restarts
+        self._restarts: list[tuple[int, int]] = []  # The scheduled restarts, as (tick, peer).
         self._begun: dict[str, int] = {}
         self.strikes = Strikes(network, emit)
         self.crash_points: dict[int, CrashPoint] = {}
-        self._next_end = NEVER  # first tick in which one of them ends
-        self._acts_each_tick = False  # whether a fault does more than affect messages
+        self._next_end = NEVER  # The earliest tick in which an active fault ends.
+        self._acts_each_tick = False  # Whether a fault does more than affect messages.
         self._skews: list[Skew] = []
         self._speeds: list[SpeedFault] = []
 
     def state_for_hash(self) -> object:
-        """Return the state that `state_hash` covers."""
+        """Return the state to include in `state_hash`."""
         faults = [(str(fault), key, live) for fault, key, live, _ in self._faults]
         return faults, self._restarts, self._begun
 
     def quiet_until(self, now: int) -> int:
-        """Return the next tick in which a fault does more than stop messages."""
+        """Return the next tick after `now` in which the faults may do more than drop messages.
+
+        For example, a fault may end or delay a message, or a peer may restart. The cluster can
+        compute the ticks before that tick in one batch.
+        """
         rules = self._network.rules
         if (
             self._acts_each_tick
@@ -105,7 +131,7 @@ class ActiveFaults:
         return min([self._next_end, *(tick for tick, _ in self._restarts)])
 
     def start_tick(self, now: int) -> None:
-        """End the faults that are over, and run the others' part of this tick."""
+        """End expired faults, perform due restarts, and call `on_tick` of the other faults."""
         if not (self._faults or self._restarts):
             return
         if self._next_end <= now:
@@ -122,13 +148,16 @@ class ActiveFaults:
                 fault.on_tick(self._cluster, key)
 
     def _end_spent(self) -> None:
-        """End the faults whose single message has been sent."""
+        """End each fault that targets a single message, if that message has been sent."""
         spent = {*self._network.kind_effects.spent}
-        ticks = {vars(fault)["tick"] for fault in spent}  # quicker to compare than whole faults
+        ticks = {vars(fault)["tick"] for fault in spent}  # Ticks are faster to compare than faults.
         self.end(lambda fault: fault.tick in ticks and fault in spent)
 
     def begin(self, fault: LastingFault) -> str | None:
-        """Begin a fault and end those that it replaces; return why it cannot begin, else None."""
+        """Begin `fault`, and end the active faults that it replaces.
+
+        Returns None on success, or a message for the user that says why the fault cannot begin.
+        """
         now, line = self._cluster.tick, str(fault)
         if fault.end_tick is not None and fault.end_tick <= now:
             return f"Tick {fault.end_tick} is over; a fault that begins now ends later than that."
@@ -148,7 +177,9 @@ class ActiveFaults:
             fault.on_tick(self._cluster, key)
             if isinstance(fault, StepCrash):
                 self.crash_points[fault.sender] = Countdown(fault, self._report_strike)
-            if begun.effect and begun.effect.kind:  # thousands may wait, so leave the others alone
+            # Thousands of faults may each be waiting for one kind of message, so we avoid
+            # `_changed`, which visits all faults.
+            if begun.effect and begun.effect.kind:
                 self._network.kind_effects.add(fault, key, begun.effect)
                 self._next_end = min(self._next_end, fault.end_tick or NEVER)
                 self._acts_each_tick |= _acts_each_tick(fault)
@@ -158,7 +189,7 @@ class ActiveFaults:
         return None
 
     def end(self, which: Callable[[LastingFault], bool]) -> bool:
-        """End the faults that `which` selects; return whether there were any."""
+        """End every active fault for which `which` is true. Return whether any ended."""
         ended = [begun for begun in self._faults if which(begun.fault)]
         if ended:
             gone = {*map(id, ended)}
@@ -174,23 +205,23 @@ class ActiveFaults:
         return bool(ended)
 
     def end_for_peer(self, peer: int) -> None:
-        """End the faults that slow, pause or wait to crash a peer which has stopped."""
+        """End the faults that slow, pause or are about to crash `peer`, which has stopped."""
         self.end(lambda one: isinstance(one, SpeedFault | StepCrash) and vars(one)["peer"] == peer)
 
     def _report_strike(self, fault: StepCrash) -> None:
         self.strikes.report(self._cluster.tick, fault)
 
     def heal(self) -> None:
-        """End all faults; crashed peers stay down."""
+        """End all faults and cancel scheduled restarts. Crashed peers stay down."""
         self.end(lambda fault: True)
         self._restarts.clear()
 
     def schedule_restart(self, peer: int, tick: int) -> None:
-        """Restart a crashed peer at `tick`, unless `heal` comes first."""
+        """Restart a crashed peer at `tick`, unless `heal` is called before then."""
         self._restarts.append((tick, peer))
 
     def update_network(self) -> None:
-        """Compile the effects for the network anew; call when the number of peers changes."""
+        """Recompute the faults' network effects. Call this when the number of peers changes."""
         self._faults = [
             one._replace(effect=self._effect(one.fault, one.live)) for one in self._faults
         ]
@@ -203,7 +234,7 @@ class ActiveFaults:
             self.strikes.expect(begun.fault, begun.key, begun.effect, self._peers())
 
     def _changed(self, some: Sequence[_ActiveFault]) -> None:
-        """Take into account that `some` faults have begun, ended or changed."""
+        """Update the derived state after the `changed` faults have begun, ended or changed."""
         faults = [begun.fault for begun in self._faults]
         self._next_end = min((f.end_tick for f in faults if f.end_tick is not None), default=NEVER)
         self._skews = [fault for fault in faults if isinstance(fault, Skew)]
@@ -216,7 +247,10 @@ class ActiveFaults:
     # --- turns ----------------------------------------------------------------------------------
 
     def resting(self, now: int) -> Mask | None:
-        """Return by peer (from 0) whether it skips its turn in this tick; None: no peer does."""
+        """Return a mask of the peers that skip tick `now` because they are paused or slowed.
+
+        Peer 1 is at index 0. Returns None if no peer skips the tick.
+        """
         if not (self._speeds and (resting := self.resting_peers(now))):
             return None
         mask = np.zeros(self._cluster.size, bool)
@@ -224,11 +258,11 @@ class ActiveFaults:
         return mask
 
     def resting_peers(self, now: int) -> list[int]:
-        """Return the peers that skip their turn in this tick."""
+        """Return the peers that skip tick `now` because they are paused or slowed."""
         return [one.peer for one in self._speeds if one.is_resting(now)] if self._speeds else []
 
     def pace(self, peer: int) -> int:
-        """Return the number of ticks between two turns of a peer: usually 1; 0: it is paused."""
+        """Return the number of ticks between two turns of `peer`: normally 1, and 0 if paused."""
         for one in self._speeds:
             if one.peer == peer:
                 return one.pace
@@ -251,7 +285,7 @@ class ActiveFaults:
     # --- views ----------------------------------------------------------------------------------
 
     def views(self, now: int) -> tuple[FaultView, ...]:
-        """Return the faults as the page shows them in tick `now`."""
+        """Describe the active faults as the dashboard shows them in tick `now`."""
         return tuple(self._view(begun, now) for begun in self._faults)
 
     def _view(self, begun: _ActiveFault, now: int) -> FaultView:
@@ -284,7 +318,10 @@ def _acts_each_tick(fault: LastingFault) -> bool:
 
 
 def affected_links(effect: Effect, peers: Column) -> list[LinkGroup]:
-    """Return exactly the links that an effect applies to; an empty side means all peers."""
+    """Return the network links that `effect` applies to, in groups for display.
+
+    Returns an empty list if the effect divides the peers into more than `PLACES_SHOWN` locations.
+    """
     places = effect.places
     if places is None:
         here, there = link_masks(effect.links, peers)
@@ -304,6 +341,10 @@ def affected_links(effect: Effect, peers: Column) -> list[LinkGroup]:
 
 
 def _numbers(side: Mask, other: Mask) -> list[int]:
-    """Return the peers of a side; empty for all, or for all but the only one on the other side."""
+    """Return the peer numbers in the mask `side`, or an empty list to mean all peers.
+
+    If `other` is a single peer, all remaining peers also count as all peers, because a peer has no
+    link to itself.
+    """
     all_peers = side.all() or (other.sum() == 1 and (side | other).all())
     return [] if all_peers else (np.flatnonzero(side) + 1).tolist()

@@ -1,8 +1,8 @@
-"""States of a cluster: compared by a hash, and saved to return to.
+"""Hash the state of a cluster, and save checkpoints of that state to return to later.
 
-The state is everything that a cluster keeps from one tick to the next.  Two clusters with equal
-rules, seed and state have the same future if the same actions follow: those are inputs of a run and
-not part of its state.
+The state is everything that a cluster keeps from one tick to the next. Two clusters with the same
+rules, seed and state behave identically from then on, if they get the same actions. Actions are
+inputs of a run, and not part of its state.
 """
 
 import pickle
@@ -17,8 +17,8 @@ from ringscope.simulation.cluster import Cluster
 
 
 def state_hash(cluster: Cluster) -> str:
-    """Return 16 hexadecimal digits that are equal for equal states, on every machine."""
-    rings: dict[int, bytes] = {}  # by id: most peers share one ring
+    """Return a hash of the cluster's state as 16 hexadecimal digits, the same on every machine."""
+    rings: dict[int, bytes] = {}  # Digests are cached by `id`, because most peers share one ring.
 
     def plain(value: Any) -> object:
         if isinstance(value, np.ndarray):
@@ -37,23 +37,24 @@ def _digest(state: bytes) -> bytes:
     return blake2b(state, digest_size=8).digest()
 
 
-#: Limit for the checkpoints of one run.
+#: The maximum total size of the checkpoints of one run.
 MAX_CHECKPOINT_BYTES = 128_000_000
-#: Ticks between checkpoints, until they need too much memory.
+#: The initial number of ticks between checkpoints. It doubles when they use too much memory.
 CHECKPOINT_INTERVAL = 25
 
 
 class Checkpoints:
-    """Some earlier states of a cluster, so that going back means a short run forward.
+    """Saved states of a cluster, so that rewinding has to recompute only a few ticks.
 
-    When they take more than `room` bytes every second one is dropped, so a large run has few or
-    none.
+    When the checkpoints exceed the byte limit, every second one is dropped. A large run therefore
+    has few checkpoints or none.
     """
 
     def __init__(self, room: int = MAX_CHECKPOINT_BYTES) -> None:
         self._room = room
         self._every = CHECKPOINT_INTERVAL
-        self._kept: dict[int, tuple[bytes, dict[str, object]]] = {}  # state and inputs
+        # Maps a tick to the pickled cluster and its shared `Cluster.INPUTS`.
+        self._kept: dict[int, tuple[bytes, dict[str, object]]] = {}
 
     def save(self, cluster: Cluster) -> None:
         """Save the state of `cluster` if a checkpoint is due."""
@@ -72,7 +73,7 @@ class Checkpoints:
             self._kept = {t: state for t, state in self._kept.items() if t % self._every == 0}
 
     def latest_until(self, tick: int) -> int | None:
-        """Return the tick of the latest checkpoint up to `tick`; None: there is none."""
+        """Return the tick of the last checkpoint at or before `tick`, or None if there is none."""
         return max((kept for kept in self._kept if kept <= tick), default=None)
 
     def restore(self, tick: int) -> Cluster:

@@ -1,6 +1,12 @@
 """The cluster: all peers of a run and the network between them, computed tick by tick.
 
-It knows its peers only through their host (see `hosts`), whatever code they run.
+`Cluster.step` lists the phases of a tick. The cluster decides when peers start, stop and take
+turns. It reaches their code only through a `Host` (see `hosts`), so it works the same way for the
+built-in store, Python nodes, C++ solutions and socket programs.
+
+A peer has up to two turns in a tick: a *membership turn* for the membership protocol, and then a
+*store turn* for everything else. It gets the store turn only if a message arrives or a turn was
+scheduled for it. Peers are numbered from 1, but `group` indexes them from 0.
 """
 
 from collections import defaultdict
@@ -54,18 +60,26 @@ _NO_TURNS = TickResults([[0, 0, 0]], {})
 
 
 class Cluster:
-    """All peers of one run in one deterministic, single-threaded simulation.
+    """A deterministic, single-threaded simulation of all peers of one run.
 
-    tick: number of ticks computed, which is also the tick that `step` computes next.
-    capabilities: what its peers offer; nodes: what runs on them, by peer at its number - 1.
-    seed: replaces the scenario's own.
-    actions: injected ones, each at its tick.
-    trace: whether to emit events about single messages; this changes nothing else.
-    counted: layer whose messages are counted per peer even without `trace`, in ticks that have any.
-    is_lean: only its events are needed, without `trace` and `counted`: no snapshot and no hash.
+    Args:
+        scenario: The settings and the timeline of the run.
+        seed: The random seed, or None to use the scenario's seed.
+        actions: Actions to inject in addition to the timeline, each at its own tick.
+        trace: Whether to emit events for individual messages. This does not change the run.
+        counted: A network layer whose messages are counted per peer even without `trace`. Ticks
+            without messages may be left out.
+        is_lean: Whether the cluster may use a faster network. Set it only if you need nothing but
+            the events: no `trace`, `counted`, snapshots or state hashes.
+
+    Attributes:
+        tick: The number of ticks computed so far, which is also the tick that `step` computes next.
+        capabilities: The features that the peers support.
+        group: The member lists of all peers.
+        nodes: The node that runs on each peer, at index ``peer - 1``.
     """
 
-    #: Attributes that may be replaced but never change, so checkpoints share them.
+    #: Attributes that may be replaced but are never modified in place, so checkpoints share them.
     INPUTS = ("scenario", "_due")
 
     def __init__(
@@ -91,16 +105,17 @@ class Cluster:
         self._crashed_late: tuple[int, Sequence[int]] = -1, ()
         self._first_client_tick = scenario.first_client_tick
         self.message_kinds, self.has_steps = scenario.message_kinds, scenario.capabilities.has_steps
-        self.down_states: list[PeerState] = []  # by peer; it counts only while the peer is down
-        self.since: list[int] = []  # by peer, the tick in which its state last changed
-        self._alarms: dict[int, set[int]] = defaultdict(set)  # by tick, peers that need a turn
+        self.down_states: list[PeerState] = []  # Per peer; only valid while the peer is down.
+        self.since: list[int] = []  # Per peer, the tick in which its state last changed.
+        self._alarms: dict[int, set[int]] = defaultdict(set)  # The peers to wake up, by tick.
         self.leaving: list[int] = []
         self.events: list[AnyEvent] = []
-        self._transactions = 0  # client operations so far
+        self._transactions = 0  # The number of client operations started so far.
         self.active_faults = ActiveFaults(self, self.network, self.seed, self.events.append)
         self._fault_stream = RandomStream(self.seed, "faults")
         self._client_stream = RandomStream(self.seed, "workload")
-        self._coordinators: list[int] = []  # peers that can coordinate; empty: to be computed
+        # Caches the peers that can coordinate an operation. It is recomputed when it is empty.
+        self._coordinators: list[int] = []
         faults = self.active_faults
         faults.reads_clock = scenario.capabilities.reads_clock
         of_faults = faults.clock, faults.resting_peers, faults.crash_points
@@ -115,7 +130,7 @@ class Cluster:
             due[action.tick].append((action, False))
         for action in actions:
             due[action.tick].append((action, True))
-        #: By tick: its actions, each with whether it is injected.
+        #: Maps each tick to its actions, as (action, is_injected) pairs.
         self._due: Mapping[int, Sequence[tuple[Action, bool]]] = dict(due)
 
     @property
@@ -125,12 +140,15 @@ class Cluster:
 
     @property
     def crashed_late(self) -> Sequence[int]:
-        """The peers that the course's driver has crashed after their turn in the last tick."""
+        """The peers that crashed at the end of the last tick, after taking their turn.
+
+        Only the crashes of the course's schedule are postponed like this. See `Host.defer_crash`.
+        """
         tick, peers = self._crashed_late
         return peers if tick == self.tick - 1 else ()
 
     def inject(self, action: Action) -> Action:
-        """Schedule `action` for the next tick as an injected one; return it with that tick."""
+        """Schedule `action` for the next tick, and return the action with its tick updated."""
         action = action.at(self.tick)
         self._due = {**self._due, self.tick: [*self._due.get(self.tick, ()), (action, True)]}
         return action
@@ -140,7 +158,7 @@ class Cluster:
         return [one for tick in sorted(self._due) for one, injected in self._due[tick] if injected]
 
     def cancel_actions(self, actions: Collection[Action]) -> None:
-        """Cancel these actions; none of them may have taken effect."""
+        """Remove `actions` from the schedule. They must not have been applied yet."""
         kept = {
             tick: [due for due in self._due.get(tick, ()) if due[0] not in actions]
             for tick in {action.tick for action in actions}
@@ -148,7 +166,10 @@ class Cluster:
         self._due = {**self._due, **kept}
 
     def replace_actions(self, others: Mapping[Action, Action]) -> None:
-        """Put other actions of the same ticks in the places of some that have not taken effect."""
+        """Replace each scheduled action that is a key of `others` with the mapped action.
+
+        A replacement must have the same tick as the original, which must not have been applied yet.
+        """
         changed = {
             tick: [(others.get(one, one), injected) for one, injected in self._due.get(tick, ())]
             for tick in {action.tick for action in others}
@@ -162,18 +183,24 @@ class Cluster:
     def step(self) -> list[AnyEvent]:
         """Compute one tick and return its events in order.
 
-        The order is fixed: peers start; due actions take effect; every live peer takes its
-        membership turn, then its store turn, with the messages that arrive in this tick; what they
-        sent goes to the network, which decides its fate.
+        The phases of a tick are:
+
+        1. Peers start, if this is their start tick.
+        2. The actions that are due are applied.
+        3. The running peers take their membership turns, with the messages that arrive.
+        4. The running peers take their store turns, with the messages that arrive.
+
+        Sent messages go to the network, which decides whether and when they are delivered.
         """
         return self.advance(self.tick + 1)
 
     def advance(self, until: int) -> list[AnyEvent]:
-        """Compute the next tick like `step`, or several, all of them before `until`.
+        """Compute one or more ticks before tick `until`, and return their events in order.
 
-        While no action is due and no member list changes, the membership turns of all these ticks
-        are computed first, in one call of the kernel.  The store reads only the member lists and
-        gossip never reads the store, so the result is the same.
+        This is a faster form of `step`, and may stop early. If nothing can disturb the membership
+        protocol for several ticks, one kernel call computes all their membership turns, and the
+        store turns follow. The result is the same, because the store reads only the member lists
+        and the membership protocol never reads the store.
         """
         if self.tick == 0:
             self._report_start()
@@ -218,21 +245,29 @@ class Cluster:
         return events
 
     def close(self) -> None:
-        """End any process of its peers, which cannot go on then; the last tick does it, too."""
+        """Stop any child processes that run the peers, which can take no more turns then.
+
+        The last tick of a run normally does this automatically.
+        """
         self._host.close()
 
     def snapshot(self, ages: bool = True, keys: KeyViewCache | None = None) -> Snapshot:
-        """Return the state after the ticks computed so far; `ages`: with heartbeat ages."""
+        """Return the current state of the cluster for display.
+
+        Args:
+            ages: Whether to include the matrix of heartbeat ages.
+            keys: A cache to reuse between snapshots, so that only changed keys are recomputed.
+        """
         peers = [(self.state_of(peer), self.since[peer - 1]) for peer in range(1, self.size + 1)]
         parts = self._host, self.network, self.active_faults
         return take_snapshot(self.tick, peers, *parts, ages, keys)
 
     def key_views(self) -> list[KeyView]:
-        """Return all keys that exist, in byte order; a snapshot has only the first ones."""
+        """Return a view of every existing key, in byte order, without the limit of a snapshot."""
         return KeyViewCache().views(self._host)
 
     def state_for_hash(self) -> object:
-        """Return the state that `state_hash` covers."""
+        """Return the state to include in `state_hash`."""
         alarms = sorted((tick, sorted(peers)) for tick, peers in self._alarms.items() if peers)
         saved = [self.group.saved] if self.group.are_saved else []
         disks = self._host.disks_for_hash()
@@ -241,7 +276,7 @@ class Cluster:
         return self.tick, peers, draws, self.group, self.nodes, self.network, self.active_faults
 
     def live_members(self) -> list[int]:
-        """Return the numbers of the peers that are running members."""
+        """Return the peers that are running, have joined, and are not leaving or about to crash."""
         members = self.group.members()
         if self.leaving or self._host.doomed:
             leaving = {*self.leaving, *self._host.doomed}
@@ -259,11 +294,15 @@ class Cluster:
         return _RUNNING_STATES.get(state, self.down_states[peer - 1])
 
     def randbelow(self, bound: int) -> int:
-        """Return a random number below `bound` from the stream of the faults."""
+        """Return a random integer in ``range(bound)``, drawn from the random stream for faults."""
         return self._fault_stream.randbelow(bound)
 
     def replicas(self, key: str) -> Sequence[int]:
-        """Return the replica set of `key` over the live members, primary first."""
+        """Return the live peers that are replicas of `key`, primary first.
+
+        The host may provide the answer (see `Host.replicas_by`). Otherwise it comes from the ring
+        of the live members.
+        """
         live = self.live_members()
         asked = self._host.replicas_by(self.tick, key, lambda: live[self.randbelow(len(live))])
         if asked is not None:
@@ -271,8 +310,10 @@ class Cluster:
         return Ring(live, *self.scenario.placement).replicas(key)
 
     def start_or_join(self, peer: int, keep: bool = False) -> str | None:
-        """Start a peer that is down, or add the next new one; return why it cannot start, else
-        None.
+        """Restart a peer that is down, or add a new peer if `peer` is the next unused number.
+
+        If `keep` is True, the peer gets back the disk that it had when it crashed. Returns None on
+        success, or a message for the user that says why the peer cannot start.
         """
         if not 1 <= peer <= self.size + 1:
             return f"Peer {peer} cannot join: the next new peer is number {self.size + 1}."
@@ -288,7 +329,11 @@ class Cluster:
     def start(self, peer: int, founder: bool = False, keep: bool = False) -> None:
         """Start a peer with empty memory.
 
-        founder: it is the first member and need not join; keep: it has the copies from its disk.
+        Args:
+            peer: The number of the peer.
+            founder: Whether the peer is the first member of the group, and so does not have to
+                join.
+            keep: Whether the peer gets back the disk that it had when it crashed.
         """
         is_late = peer > self.scenario.peers or self.down_states[peer - 1] != "waiting"
         seeks = is_late and self.group.are_saved
@@ -298,14 +343,18 @@ class Cluster:
         self.since[peer - 1] = self.tick
         self.events.append(MembersJoined(self.tick, [peer], [peer]))
         self.events.append(PeerStarted(self.tick, peer, founder, keep))
-        if not founder and self.group.state[peer - 1] == MEMBER:  # there is no group to join
+        # These peers have no group to join, so they are members at once.
+        if not founder and self.group.state[peer - 1] == MEMBER:
             self.events.append(MembersJoined(self.tick, [peer], [peer]))
         if was_alone:
             self._rings_changed([peer])
         self.schedule_turn(peer, self._host.start(self.tick, peer, keep))
 
     def fail(self, peer: int, group_failure: bool = False) -> None:
-        """Crash a peer.  group_failure: as one of the course's "half the group"."""
+        """Crash a peer. The host may postpone the crash until the end of this tick.
+
+        `group_failure` marks the crash as part of the course's test in which half the group fails.
+        """
         if self._host.defer_crash(peer, group_failure):
             return
         within = self._host.interruptions.pop(peer, None)
@@ -314,7 +363,7 @@ class Cluster:
         self.stop(peer, "failed")
 
     def stop(self, peer: int, condition: PeerState) -> None:
-        """Stop a peer, which loses its memory; `condition`: failed or left."""
+        """Stop `peer` and discard its memory. `condition` is its new state, "failed" or "left"."""
         if self.group.are_saved and self._host.knows_group(peer):
             self.group.save(peer - 1, self.tick)
         self._host.stop(self.tick, peer)
@@ -329,7 +378,10 @@ class Cluster:
             self.leaving.remove(peer)
 
     def leave(self, peer: int) -> None:
-        """Make a member leave: it passes on its copies, says goodbye, and stops."""
+        """Start the graceful departure of a member.
+
+        Over the next ticks the peer hands over its copies, announces that it leaves, and stops.
+        """
         self._host.leave(self.tick, peer, self.tick + 2 * self.scenario.t_cleanup)
         if self.nodes[peer - 1].may_say_goodbye:
             self.group.leave(peer - 1)
@@ -339,13 +391,20 @@ class Cluster:
         self.events.append(PeerLeaving(self.tick, peer))
 
     def forget(self, peer: int) -> str | None:
-        """Go on without a crashed peer; return why that cannot be done, else None."""
+        """Give up on a crashed peer for good, so that the other peers stop waiting for it.
+
+        Returns None on success, or an error message for the user.
+        """
         reason = self._host.forget(self.tick, peer)
         self._roster_shrank()
         return reason
 
     def _roster_shrank(self) -> None:
-        """Wake the peers that wait, and make a joining one a member if no other can admit it."""
+        """React to a peer having left for good or having been forgotten.
+
+        Peers that may be waiting for it get a turn. If the only remaining peer is still joining, it
+        becomes a member, because no other peer can admit it.
+        """
         for peer in self._host.roster_watchers():
             self.schedule_turn(peer, self.tick + 1)
         for peer in range(1, self.size + 1):
@@ -356,7 +415,7 @@ class Cluster:
                 self.schedule_turn(peer, self.tick + 1)
 
     def grow(self, size: int) -> None:
-        """Make room for peers up to number `size`."""
+        """Add peers until there are `size` of them. The new peers are not started."""
         self.size = size
         self.group.grow(size)
         self.network.grow(size)
@@ -369,7 +428,7 @@ class Cluster:
             self._alarms[tick].add(peer)
 
     def _rings_changed(self, peers: Sequence[int]) -> None:
-        """Record that the rings of these peers (in order, with repetitions) have changed."""
+        """Invalidate the rings of `peers`, and give these peers a turn if the host needs that."""
         for peer, _ in groupby(peers):
             self.group.invalidate_ring(peer - 1)
             if self._host.follows_rings:
@@ -385,12 +444,12 @@ class Cluster:
 
     @property
     def hosting(self) -> Host[Any]:
-        """The host of its peers, whatever they run."""
+        """The `Host` object that runs the code of the peers."""
         return self._host
 
     @property
     def host(self) -> "NodeHost | None":
-        """The name of release 0.8 for `hosting`, but None unless the peers run Python."""
+        """The old name of `hosting`, from release 0.8. It is None unless the peers run Python."""
         from ringscope.simulation.hosts.node_host import NodeHost
 
         return self._host if isinstance(self._host, NodeHost) else None
@@ -443,7 +502,7 @@ class Cluster:
                 self.events.append(ActionApplied(now, action, injected))
 
     def _operate(self, action: ClientOperation) -> str | None:
-        """Start a client operation at its coordinator; return why it cannot start, else None."""
+        """Start a client operation. Return an error message, or None on success."""
         if isinstance(action, Request) != bool(self.capabilities.workload):
             return f"{action.text} was written for another workload."
         if not self.capabilities.handles(action.kind):
@@ -469,15 +528,16 @@ class Cluster:
         return None
 
     def _admit_clients(self) -> None:
-        """Tell the host that the first operation follows, and give all members a turn."""
+        """Notify the host that the first operation is about to start, and wake up all members."""
         started_at = {peer: self.since[peer - 1] for peer in self.live_members()}
         self._host.admit_clients(started_at)
         for peer in started_at:
             self.schedule_turn(peer, self.tick)
 
     def _membership_turns(self, resting: PeerMask | None, until: int) -> TickResults:
-        """Run the membership turns of this tick, or of all ticks before `until` that nothing
-        disturbs.
+        """Run the membership turns of this tick, and of later ticks if they can be batched.
+
+        A batch always ends before tick `until`.
         """
         network, group, now = self.network, self.group, self.tick
         if own := self._host.own_membership_turns(now, network, resting, self.trace):
@@ -492,7 +552,8 @@ class Cluster:
             turns = group.turn_with_arrivals(now, arrival.delivered, network.membership.held)
         else:
             in_flight, until = network.membership.in_flight, self._undisturbed_until(until)
-            # The lists run ahead of the store turns, which have to see the rings of their tick.
+            # In a batch, the member lists run ahead of the store turns. Each store turn must still
+            # see the rings as they were in its own tick.
             needs_rings = until > now + 1 and self._host.follows_rings
             if needs_rings:
                 group.cache_rings()
@@ -502,11 +563,11 @@ class Cluster:
         return turns
 
     def _undisturbed_until(self, until: int) -> int:
-        """Return the tick, at most `until`, before which the membership turns can run in one go."""
+        """Return the tick, at most `until`, at which a batch of membership turns has to stop."""
         is_starting = self.tick * self.scenario.starts_per_tick < self.scenario.peers
         if self.trace or self.counted == "membership" or is_starting or self.leaving:
             return self.tick + 1
-        may_crash = self.capabilities.may_crash  # then any store turn can change the group
+        may_crash = self.capabilities.may_crash  # If so, any store turn can change the group.
         if may_crash and self.network.has_store_traffic:
             return self.tick + 1
         until = min(until, self.active_faults.quiet_until(self.tick))
@@ -516,7 +577,7 @@ class Cluster:
         return next(filter(self._disturbs, filter(self._due.__contains__, ticks)), until)
 
     def _disturbs(self, tick: int) -> bool:
-        """Return whether a fault or the first client operation is due in `tick`."""
+        """Return whether the actions in `tick` include a fault or the first client operation."""
         return self.has_fault_in(range(tick, tick + 1)) or self._transactions == 0
 
     def _lists_changed(self, changes: Sequence[AnyEvent]) -> None:
@@ -546,7 +607,7 @@ class Cluster:
         inboxes, received = self._inboxes(due, arriving) if due or arriving else ({}, 0)
         if inboxes:
             for peer, tick in self._host.turns(now, inboxes):
-                if tick < self.ticks:  # `schedule_turn`, without a call for each turn
+                if tick < self.ticks:  # This is `schedule_turn`, inlined for speed.
                     self._alarms[tick].add(peer)
         network.send_store(now)
         if self._host.reports_replies:
@@ -567,7 +628,11 @@ class Cluster:
     def _inboxes(
         self, due: Iterable[int], arriving: Sequence[StoreEnvelope]
     ) -> tuple[dict[int, Inbox], int]:
-        """Return the messages by running peer that takes a turn, in order, and their number."""
+        """Group the `arriving` messages by receiver, and add empty inboxes for the `due` peers.
+
+        Returns the inboxes in peer order, and the total number of messages in them. Peers that are
+        down are left out, unless their machine still responds (see `Host.answering`).
+        """
         by_target: dict[int, list[StoreEnvelope]] = {}
         for envelope in arriving:
             if (target := envelope[1]) in by_target:
@@ -587,7 +652,11 @@ class Cluster:
         self.events.append(MessagesCounted(now, layer, sent, received))
 
     def _finish_leaving(self, now: int) -> None:
-        """Let leaving peers say goodbye when they may, and then stop when idle or out of time."""
+        """Advance the departure of each leaving peer.
+
+        A peer announces that it leaves once its node allows that. After the announcement, it stops
+        as soon as it is idle or its deadline has passed.
+        """
         for peer in list(self.leaving):
             if self.group.state[peer - 1] == MEMBER and self.nodes[peer - 1].may_say_goodbye:
                 self.group.leave(peer - 1)

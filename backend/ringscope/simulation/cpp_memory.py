@@ -1,7 +1,9 @@
-"""Finds out whether what a student's C++ does depends on addresses or on uninitialised memory.
+"""Detect C++ solutions whose behaviour depends on memory addresses or uninitialised memory.
 
-Its runs repeat, since its process always gets the same addresses.  Under the course's driver they
-would not.  So the beginning of a run is played again with other addresses and scrambled memory.
+Such a solution is repeatable in Ringscope, because its process always gets the same addresses.
+Under the course's driver it is not, so the official grade may differ. To detect this, we repeat the
+beginning of a run with different addresses and scrambled memory, and compare what the peers do. If
+valgrind is installed, we use it to find the line that is to blame.
 """
 
 import re
@@ -26,14 +28,15 @@ from ringscope.simulation.hosts.cpp_host import CppCall, CppHost
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import deferred_gc
 
-#: Turns of peers after which the check ends: it runs for every build.
+#: The number of peer turns to check. It is small because the check runs for every build.
 CHECKED_TURNS = 2_000
-#: It ends sooner for a solution that does so much.
+#: The check ends early once a solution has produced this many records.
 _MAX_DEEDS = 50_000
-#: Scrambled plays; a variable that holds the rest of an address is negative in every second one.
+#: The number of scrambled runs. One is not enough: a variable that holds part of an old address is
+#: negative in only about half of them.
 _PLAYS = 3
 _PLAIN, _SCRAMBLED = Launch(), Launch(is_scrambled=True)
-#: By the beginning of a report of valgrind, what its line does.
+#: Maps the start of a valgrind report to a description of what the reported line does.
 _ERRORS = {
     "Conditional jump": "uses a value that was never set",
     "Use of uninitialised": "uses a value that was never set",
@@ -42,25 +45,28 @@ _ERRORS = {
 }
 _FRAME = re.compile(r"(\w+)(?:\[abi:\w+\])?\(.*\(([^():]+):(\d+)\)$", re.MULTILINE)
 _UNSET_REPLICA = re.compile(r"to_string\(.*replica")
-#: Valgrind is some 50 times slower, and gets ten seconds of the processor.
+#: Valgrind is about 50 times slower, so this command prefix limits it to ten seconds of CPU time.
 _LIMITED = "/bin/sh", "-c", 'ulimit -t 10; exec "$@"', "sh"
 
 
-#: The records that can change a grade, which prints and own lines in the log cannot.
+#: The kinds of records that can affect a grade. Printed output and custom log lines cannot.
 _VISIBLE = frozenset({wire.SENT, wire.MEMBER, wire.RESULT, wire.CRASHED})
 
-#: Such a record with its tick and its peer; the last value of the record is its stack.
+#: A record of one of those kinds, as (tick, peer, record). The record's last value is its stack.
 _Deed: TypeAlias = tuple[int, int, wire.Record]
 
 
 class _RunawayError(Exception):
-    """A play was stopped at a limit."""
+    """A run was stopped because the solution exceeded a resource limit."""
 
 
 class _Effect(NamedTuple):
-    """Something that a peer visibly `does`, and the `stack` at which it does it.
+    """An observable action of a peer, such as sending a message or logging a result.
 
-    fields: of its message or its line in the log, if they have names.
+    Attributes:
+        does: A description of the action, such as "sends peer 3 20 bytes".
+        stack: The C++ call stack at the time of the action.
+        fields: The named fields of the message or log line, if there are any.
     """
 
     tick: int
@@ -71,11 +77,12 @@ class _Effect(NamedTuple):
 
 
 def examine_memory(scenario: Scenario) -> str | None:
-    """Return a warning if the beginning of a run changes with memory; the cache keeps the result.
+    """Return a warning if the start of the run depends on addresses or uninitialised memory.
 
-    Raises `ScenarioError` if the solution cannot be built.
+    Returns None if no dependence is found. The result is cached. Raises `ScenarioError` if the
+    solution cannot be built.
     """
-    if _code(scenario).has_run_away:  # each play could take seconds
+    if _code(scenario).has_run_away:  # Each run could take seconds.
         return None
     inputs = _code(scenario).program(), scenario.text, shutil.which("valgrind")
     if (known := recall(*inputs)) is None:
@@ -84,7 +91,9 @@ def examine_memory(scenario: Scenario) -> str | None:
 
 
 def _examine(scenario: Scenario) -> str:
-    with suppress(_RunawayError):  # the machine may decide where, and its author has other cares
+    # Where a runaway solution is stopped may depend on the machine, so its runs cannot be compared.
+    # Its author also has a more urgent problem.
+    with suppress(_RunawayError):
         return _compare(scenario)
     return ""
 
@@ -94,7 +103,7 @@ def _compare(scenario: Scenario) -> str:
     differences = (_difference(code, plain, _deeds(scenario, _SCRAMBLED)) for _ in range(_PLAYS))
     if (difference := next(filter(None, differences), None)) is None:
         return ""
-    # Where addresses cannot be fixed, as in a container, plain runs differ, too.
+    # Where addresses cannot be made constant, as in a container, even unscrambled runs differ.
     if always := _difference(code, plain, _deeds(scenario, _PLAIN)):
         what = "does not play the same run twice here, so a rewound run may differ"
         return _explain(scenario, what, *always)
@@ -107,9 +116,12 @@ def _code(scenario: Scenario) -> CppCode:
 
 
 def _deeds(scenario: Scenario, launch: Launch, until: int | None = None) -> list[_Deed]:
-    """Return what the peers do in the ticks before `until`, up to their first crash."""
+    """Run the ticks before `until`, and return the peers' records that can affect a grade.
+
+    The list ends with the first crash. Without `until`, about `CHECKED_TURNS` turns are run.
+    """
     deeds: list[_Deed] = []
-    crashes: list[int] = []  # their places in `deeds`
+    crashes: list[int] = []  # Indexes into the list of records.
 
     def watch(call: CppCall) -> None:
         for record in call.records:
@@ -130,8 +142,9 @@ def _deeds(scenario: Scenario, launch: Launch, until: int | None = None) -> list
 
 
 def _effect(code: CppCode, deed: _Deed) -> _Effect:
-    """Return what counts of a deed.  Binary messages may have addresses and padding, so only their
-    sizes count.
+    """Reduce a record to the parts that have to be equal in two runs.
+
+    A binary message may contain addresses and padding, so only its size is kept.
     """
     tick, peer, (kind, *values) = deed
     fields: dict[str, str] = {}
@@ -139,7 +152,8 @@ def _effect(code: CppCode, deed: _Deed) -> _Effect:
         message = CppMessage(code, values[1], values[2], b"", 0)
         text = message.fields().get("text", "")
         if text and (fields := named_parts(text)):
-            # The course's own `Message` leaves it unset.  If it matters, later effects differ.
+            # The course's `Message` class leaves this field uninitialised. If its value matters,
+            # later effects will differ.
             fields.pop("replica", None)
             text = "::".join(fields.values())
         does = f"sends peer {values[0]} " + (f"“{text}”" if text else f"{len(values[2])} bytes")
@@ -158,10 +172,14 @@ def _effect(code: CppCode, deed: _Deed) -> _Effect:
 def _difference(
     code: CppCode, first: list[_Deed], second: list[_Deed]
 ) -> tuple[_Effect, _Effect] | None:
-    """Return the first effect that differs, the earlier one first."""
+    """Return the first pair of effects that differ between two runs, or None if all are equal.
+
+    The earlier effect comes first. If the other run has no effect for that tick and peer, the
+    second effect is a placeholder that says "does not".
+    """
     for a, b in zip_longest(first, second):
         if a and b and a[:2] == b[:2] and a[2][:-1] == b[2][:-1]:
-            continue  # wording equal records would take as long as playing them
+            continue  # Formatting equal records would take as long as the run itself.
         one, other = _effect(code, a or b), _effect(code, b or a)
         if not (a and b) or one[:3] != other[:3]:
             one, other = sorted((one, other), key=lambda effect: effect.tick)
@@ -185,7 +203,11 @@ def _explain(scenario: Scenario, what: str, one: _Effect, other: _Effect) -> str
 
 
 def _ask_valgrind(scenario: Scenario, until: int, functions: Container[str]) -> str:
-    """Return the first line of these `functions` with an error of memory before tick `until`."""
+    """Run the ticks before `until` under valgrind, and return a sentence about the likely cause.
+
+    The sentence names the first line in `functions` that has a memory error. If there is no such
+    line, or valgrind is not installed, it is a general hint.
+    """
     unknown = "It probably reads memory that was never set or is freed, or depends on an address"
     if (valgrind := shutil.which("valgrind")) is None:
         return f"{unknown}; with valgrind installed, the line may be named here."
@@ -193,7 +215,7 @@ def _ask_valgrind(scenario: Scenario, until: int, functions: Container[str]) -> 
     with suppress(OSError), TemporaryDirectory(prefix="ringscope-") as folder:
         log = Path(folder, "log")
         tool = *_LIMITED, valgrind, "-q", "--vgdb=no", "--num-callers=30", f"--log-file={log}"
-        with suppress(ScenarioError, _RunawayError):  # its time is over
+        with suppress(ScenarioError, _RunawayError):  # Valgrind has used up its time limit.
             _deeds(scenario, Launch(True, tool), until)
         printed = log.read_text("utf-8", "replace")
     has_unset_replica = False
@@ -202,10 +224,12 @@ def _ask_valgrind(scenario: Scenario, until: int, functions: Container[str]) -> 
         frames = _FRAME.findall(report.partition(" Address 0x")[0])
         own = ((name, at) for name, file, line in frames if (at := lines.own(file, int(line))))
         function, place = next(own, ("", None))
-        is_related = function in functions and "ringscope_taking" not in report  # the driver reads
+        # Reports that mention `ringscope_taking` are about reads by our driver.
+        is_related = function in functions and "ringscope_taking" not in report
         is_harmless = any(_UNSET_REPLICA.search(lines.text(one, int(at))) for _, one, at in frames)
-        # The digits of the unset `replica` travel on in a string, and each copy of that string is
-        # another error inside the library.  From then on only the student's own conditions count.
+        # The digits of the uninitialised `replica` end up in a string, and valgrind reports each
+        # copy of that string as another error inside the library. So from then on, we accept only
+        # errors that occur directly in the student's code.
         has_unset_replica |= is_harmless
         innermost = _FRAME.findall("".join(report.strip().splitlines()[1:2]))
         is_direct = any(lines.own(file, int(line)) for _, file, line in innermost)

@@ -1,14 +1,17 @@
-"""Finds out whether the peers of a user's node are separate, and play the same run twice.
+"""Check that a user's node is deterministic, and that its peers do not share state.
 
-Rewinding, searching and grading rely on that.  Real runs are never watched.  A node is examined
-once, and again only after a run that gives cause: it has changed something that all peers reach,
-or the node has a clock or randomness at hand.
+Rewinding, searching and grading all rely on this. Normal runs are not instrumented, so the check
+uses extra runs (see `examination`). A node is examined before its first run. It is examined again
+only if a run gives a reason: the run changed an object that all peers can reach, or the node has
+access to a real clock or to randomness.
 
-A change alone proves nothing, since caches and logs change, too.  So the run is played once more,
-and each change is undone after its turn.  Only if that is another run do the peers depend on it.
-Likewise, a run in which a claim changes a node is played once more without claims.
+A change to a shared object proves nothing, because caches and logs change too. So we repeat the run
+and undo the changes after each turn. The peers depend on the object only if that run differs.
+Likewise, if an invariant or liveness condition modifies a node, we repeat the run without those
+checks.
 
-The same functions tell a `NodeCode.mistake`, which any run may have come upon.
+A *complaint* is the error message that explains why a node is rejected. The functions here also
+report `NodeCode.mistake`, an error in the user's code that any earlier run may have detected.
 """
 
 import ast
@@ -34,18 +37,19 @@ if TYPE_CHECKING:
     from ringscope.nodes.loading.code import NodeCode
 
 
-#: Turns of peers after which the check ends that comes before every first play, and a thorough one.
+#: The number of peer turns in the quick check before the first run, and in a thorough check.
 CHECKED_TURNS, THOROUGH_TURNS = 3_000, 20_000
 
 
 @dataclass
 class _Known:
-    """What this process knows of a node.
+    """The results of checking one node, cached for the lifetime of this process.
 
-    complaint: why it is refused; None if nothing is known against it.
-    harmless: places that change, and on which a whole run did not depend.
-    examined: the texts of the scenarios that were examined thoroughly.
-    warnings: those that were given.
+    Attributes:
+        complaint: The reason why the node is rejected, or None if no problem has been found.
+        harmless: Shared objects that change, but that did not affect a thoroughly examined run.
+        examined: The texts of the scenarios that have been examined thoroughly.
+        warnings: The warnings that have already been logged.
     """
 
     is_checked: bool = False
@@ -55,7 +59,7 @@ class _Known:
     warnings: set[str] = field(default_factory=set)
 
     def warn(self, sentences: Iterable[str]) -> None:
-        """Give warnings, but each only once."""
+        """Log each sentence as a warning, unless it has been logged before."""
         for sentence in sentences:
             if sentence not in self.warnings:
                 self.warnings.add(sentence)
@@ -68,53 +72,68 @@ _known: "dict[NodeCode, _Known]" = defaultdict(_Known)
 
 
 def check_determinism(scenario: Scenario, folder: Path | None = None) -> None:
-    """Raise `ScenarioError` if the node fails the check before its first play.
+    """Check a user's node before its first run, and raise `ScenarioError` if it fails.
 
-    folder: where a passed check is noted for later processes; None: nowhere.
+    A node fails if it is nondeterministic or its peers share state. Under rules before
+    `SEPARATE_PEERS`, this only logs a warning. If `folder` is given, a passed check is recorded
+    there, so that later processes can skip it.
     """
     _refuse(scenario, first_complaint(scenario, folder))
 
 
 def check_played(scenario: Scenario, seed: int) -> None:
-    """Raise `ScenarioError` if the run that was just played shows something new against a node."""
+    """Check a user's node again after a run, if that run gave a reason to distrust it.
+
+    Raises `ScenarioError` if the node turns out to be nondeterministic or to share state.
+    """
     if gives_cause(scenario):
         _refuse(scenario, complaint_after(scenario, seed))
 
 
 def gives_cause(scenario: Scenario) -> bool:
-    """Return quickly whether `check_played` has to examine anything."""
+    """Return whether `check_played` has a reason to check the node again. This test is fast."""
     examiner = _examiner(scenario)
     return examiner.gives_cause() or bool(examiner.mistake())
 
 
 def first_complaint(scenario: Scenario, folder: Path | None = None) -> str | None:
-    """Return what `check_determinism` raises, if anything; a node is examined only once."""
+    """Run the check of `check_determinism`, but return the error message instead of raising it.
+
+    Returns None if the node passes. Each node is examined only once per process.
+    """
     examiner = _examiner(scenario)
     return examiner.first_complaint(folder) or examiner.mistake()
 
 
 def complaint_after(scenario: Scenario, seed: int | None = None) -> str | None:
-    """Return why a run that has been played does not count; None if it does."""
+    """Check the node after a run, and return the reason why the run is invalid, or None.
+
+    A run is invalid if the node is nondeterministic, shares state, or has a known coding mistake.
+    """
     examiner = _examiner(scenario)
     return examiner.complaint_after(seed) or examiner.mistake()
 
 
 def find_nondeterminism(scenario: Scenario, turns: int = CHECKED_TURNS) -> str | None:
-    """Examine the beginning of a run; return a sentence on what is wrong with its node, else None.
+    """Examine the first `turns` turns of a run. Return a message if the node fails, else None.
 
-    One process cannot show a dependence on the order of a set of texts; `ringscope verify` does.
+    This cannot detect a dependence on the iteration order of a set of strings, which is constant
+    within one process. `ringscope verify` can.
     """
     examiner = _examiner(scenario)
     return examiner.examine(turns) or examiner.mistake()
 
 
 def find_luck(scenario: Scenario) -> str | None:
-    """Return a sentence if a student's C++ repeats its runs only since its memory is the same."""
+    """Return a warning if a C++ run depends on addresses or uninitialised memory, else None."""
     return _examiner(scenario).find_luck()
 
 
 class _Examiner:
-    """The functions of the same names for one kind of peer; the built-in store needs no check."""
+    """Implements the checks of this module for one kind of peer.
+
+    This base class finds no problems. It is used for the built-in store, which needs no check.
+    """
 
     def __init__(self, scenario: Scenario) -> None:
         self.scenario = scenario
@@ -139,7 +158,7 @@ class _Examiner:
 
 
 class _CodeExaminer(_Examiner):
-    """Tells what is known against a user's code, and plays nothing."""
+    """Reports the mistakes that were already found in a user's code, without running it."""
 
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(scenario)
@@ -147,7 +166,11 @@ class _CodeExaminer(_Examiner):
         self.known = _known[self.code]
 
     def mistake(self) -> str | None:
-        """Return the known mistake; a stored run has to open, and gets a warning instead."""
+        """Return the message about a known mistake in the code, or None.
+
+        A scenario with a `RULES` line or with older rules may be a stored run, which must still
+        open. In that case the mistake is only logged as a warning.
+        """
         self.known.warn(self.code._doubts)
         scenario, mistake = self.scenario, self.code.mistake
         if mistake is None:
@@ -160,7 +183,7 @@ class _CodeExaminer(_Examiner):
 
 
 class _PythonExaminer(_CodeExaminer):
-    """Plays a class with and without the changes to what its peers share."""
+    """Checks a Python node by running it with and without its changes to shared objects."""
 
     def gives_cause(self) -> bool:
         code, known = self.code, self.known
@@ -192,7 +215,8 @@ class _PythonExaminer(_CodeExaminer):
         is_open = not known.complaint and self.scenario.text not in known.examined
         if is_open and (_may_reach_outside(code) or code.shared.changed()):
             _examine(self.scenario, THOROUGH_TURNS, seed)
-        if not known.complaint:  # the workload has no part in an examination
+        # An examination does not run the workload, so we look for its changes here.
+        if not known.complaint:
             from ringscope.nodes.inspection.complaints import class_state_warnings
 
             known.warn(class_state_warnings(code, code.shared.changed(known.harmless)))
@@ -203,10 +227,10 @@ class _PythonExaminer(_CodeExaminer):
 
 
 class _CppExaminer(_CodeExaminer):
-    """Plays a program with scrambled memory.  That gives a warning, and never a refusal."""
+    """Checks a C++ solution by running it with scrambled memory. A failure is only a warning."""
 
     def find_luck(self) -> str | None:
-        from ringscope.simulation.cpp_memory import examine_memory  # only C++ needs the import
+        from ringscope.simulation.cpp_memory import examine_memory  # Only C++ needs this import.
 
         return examine_memory(self.scenario)
 
@@ -215,7 +239,8 @@ _EXAMINERS: dict[PeerKind, type[_Examiner]] = {
     "store": _Examiner,
     "Python": _PythonExaminer,
     "C++": _CppExaminer,
-    "program": _CodeExaminer,  # its trial has played it twice, and its tape compares later plays
+    # A program's trial already runs it twice, and later runs are compared with its recorded tape.
+    "program": _CodeExaminer,
 }
 
 
@@ -230,21 +255,25 @@ def _may_reach_outside(code: "NodeCode") -> bool:
 def _refuse(scenario: Scenario, complaint: str | None) -> None:
     if complaint and scenario.rules >= SEPARATE_PEERS:
         raise ScenarioError(complaint)
-    if complaint:  # the run is from before this was refused, and has to open
+    if complaint:  # The run's rules predate this check, and stored runs must still open.
         import logging
 
         logging.getLogger("ringscope").warning("%s", complaint)
 
 
 def _note_of(scenario: Scenario, code: "NodeCode", folder: Path) -> Path | None:
-    """Return the file that marks a passed check; None if an import could change the result."""
+    """Return the path of the marker file that records a passed check.
+
+    Returns None if the result must not be cached, because the source is unknown or imports a module
+    that could change the result.
+    """
     if (sources := code.sources) is None:
         return None
     allowed = PURE_LIBRARIES | {*sources.names}
     for text in sources.modules.values():
         try:
             nodes = ast.walk(ast.parse(text))
-        except SyntaxError:  # of a helper that is not executed
+        except SyntaxError:  # This can happen in a helper module that is never executed.
             return None
         for node in nodes:
             names = [one.name for one in node.names] if isinstance(node, ast.Import) else []
@@ -257,7 +286,10 @@ def _note_of(scenario: Scenario, code: "NodeCode", folder: Path) -> Path | None:
 
 
 def _examine(scenario: Scenario, turns: int, seed: int | None = None) -> str | None:
-    """Return the complaint about the first turns of a run, if there is one, and remember it."""
+    """Examine the first `turns` turns of a run, and return an error message or None.
+
+    The result is also stored in `_known`, and any warnings are logged.
+    """
     from ringscope.nodes.inspection.tracing import silence
     from ringscope.simulation.examination import Examination
 

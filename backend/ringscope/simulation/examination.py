@@ -1,4 +1,7 @@
-"""Plays the beginning of a run of a user's class in several ways, for `determinism`."""
+"""Compare several runs of a user's Python node to detect nondeterminism and shared state.
+
+`determinism` decides when to do this, and explains the method.
+"""
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager, nullcontext
@@ -39,17 +42,19 @@ ADVICE = (
     "use only self.random and self.now, keep no state in global variables, and sort sets of texts"
 )
 
-#: Changed places that are tried one by one, to name the one that matters.
+#: The maximum number of changed objects that are tested individually to find the one to blame.
 _MAX_SUSPECTS = 8
 
 _Step = tuple[int, object]
 
 
 class Examination:
-    """Plays the first `turns` of a run in several ways.
+    """Runs the first `turns` turns of a scenario several times, and compares the results.
 
-    changed: the shared places that the first play has changed, in that order.
-    warnings: on those in the class, for if there is no complaint.
+    Attributes:
+        changed: The objects that all peers share and that the first run changed, in the order in
+            which the changes were noticed.
+        warnings: Warnings about changed class attributes, to show if the node passes the check.
     """
 
     def __init__(
@@ -67,7 +72,10 @@ class Examination:
         self._turns = self._next_look = 0
 
     def complaint(self, twice: bool) -> str | None:
-        """Return the first one; `twice`: also look for differences between two plain plays."""
+        """Run the checks, and return a message about the first problem, or None if there is none.
+
+        If `twice` is True, this also compares two unmodified runs.
+        """
         first = self._first = list(self._steps(self._watched_turn, claims=self._claims))
         self._look()
         if complaint := outside_complaint(self._code, [*self._code.outside, *self._outside.calls]):
@@ -77,7 +85,9 @@ class Examination:
             if not place.is_endless or self._difference(first, self._from_start()):
                 return self._blame(place)
         difference = None
-        if twice:  # right after the first, so that it meets what that has left behind
+        # This run must directly follow the first run, so that it sees any state that was left
+        # behind.
+        if twice:
             beginning = [step for step in first if step[0] < self._checked_ticks]
             difference = self._difference(beginning, self._steps(ticks=self._checked_ticks))
         if not (self.changed and (difference or self._depends_on(self.changed, first))):
@@ -88,7 +98,11 @@ class Examination:
         return self._blame(next(needed, self.changed[0]))
 
     def judge_claims(self) -> Iterator[str]:
-        """Blame a claim whose change of a node alters what the peers do; else yield a warning."""
+        """Report an invariant or liveness condition that modified a node in the first run.
+
+        If the peers behave differently without these checks, the function is recorded as a mistake
+        in the user's code. Otherwise a warning is yielded. Call `complaint` first.
+        """
         if self._claims.culprit is None:
             return
         code, (claim, peer) = self._code, self._claims.culprit
@@ -107,7 +121,7 @@ class Examination:
         return self._steps(around, claims=claims)
 
     def _depends_on(self, places: Sequence[MutableObject], first: Sequence[_Step]) -> bool:
-        """Return whether it is another run if these places forget after each turn."""
+        """Return whether the run differs from `first` if `objects` are reset after each turn."""
 
         @contextmanager
         def forgetting() -> Iterator[None]:
@@ -121,7 +135,9 @@ class Examination:
         with self._outside.watching() if self._shared.may_reach_outside else nullcontext():
             yield
         self._turns += 1
-        if self._turns >= self._next_look:  # at first after each turn, and rarely at large tables
+        # We look for changes after each of the first turns and less often later, especially if the
+        # shared objects are large.
+        if self._turns >= self._next_look:
             self._next_look = (
                 self._turns + (1 if self._turns < 60 else 11) + self._shared.size // 5000
             )
@@ -132,7 +148,7 @@ class Examination:
         self.warnings += class_state_warnings(self._code, new)
 
     def _blame(self, place: MutableObject) -> str:
-        """Return the complaint about a place, with the line that first changes it."""
+        """Return the error message for a shared object, naming the line that first changes it."""
         self._shared.reset(self._shared.initial)
         content, files = place.read(), {*self._shared.files.values()}
         line: tuple[str, int] | None = None
@@ -159,9 +175,12 @@ class Examination:
         ticks: int = 0,
         claims: ClaimChecker | None = None,
     ) -> Iterator[_Step]:
-        """Yield the events and messages of a run with their ticks.
+        """Run the scenario, and yield each event and each sent message as a (tick, item) pair.
 
-        around: of each turn; claims: in place of the host's own.
+        Args:
+            around: Creates a context manager that is wrapped around each turn of a peer.
+            ticks: The number of ticks to run, or 0 for the full length of the examination.
+            claims: A checker to use instead of the host's own.
         """
 
         class Runner(NodeRunner):
@@ -194,13 +213,13 @@ class Examination:
 
 
 def _conduct(steps: Iterable[_Step]) -> Iterator[_Step]:
-    """Yield what the peers do, without their attributes, their sentences and the claims."""
+    """Yield the steps without the events about attributes, `say` calls and checked conditions."""
     inner = NodeChanged, NodeSaid, InvariantViolated, InvariantsUnchanged, EventuallyChanged
     return (step for step in steps if not isinstance(step[1], inner))
 
 
 def _content(step: tuple[int, object]) -> object:
-    """Return what is quick to compare; equal messages may still be packed differently."""
+    """Return a value that is fast to compare. Equal messages may still give different values."""
     match step[1]:
         case (source, target, NodeMessage() as message):
             return source, target, message.kind, message.body

@@ -1,7 +1,8 @@
-"""A run as a value: its inputs, from which everything else is computed.
+"""`RunInputs`, the immutable value that defines a run.
 
-`RunInputs.play` computes a run once for its observers, and `RunInputs.rerun` as often as a past
-tick or a cause is asked for.  All results agree, because a run is deterministic.
+Runs are deterministic, so everything else can be computed from these inputs. `RunInputs.play`
+computes a run once and passes its events to observers. `RunInputs.rerun` returns an object that can
+recompute it many times, to inspect a past tick or to leave out an action.
 """
 
 from collections import Counter
@@ -31,12 +32,16 @@ if TYPE_CHECKING:
 
 
 class RunInputs(msgspec.Struct, frozen=True, dict=True):
-    """Name and text of a scenario, a seed, and the injected actions as `lines`.
+    """Everything that is needed to reproduce a run.
 
-    `rules`: number of the rules of a text that names none.
+    The text is parsed on first use, so properties and methods may raise `ScenarioError`. This can
+    happen with a stored text that was only valid in an older release.
 
-    What is derived from them raises `ScenarioError` if the text is not valid; a stored one may have
-    been valid in an older version only.
+    Attributes:
+        name: The name of the scenario.
+        text: The scenario in `.conf` format.
+        lines: The injected actions, as timeline lines.
+        rules: The version of the simulation rules to use if `text` has no `RULES` line.
     """
 
     name: str
@@ -49,19 +54,22 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
     def of(
         cls, scenario: Scenario, seed: int | None = None, actions: Iterable[Action] = ()
     ) -> "RunInputs":
-        """Return the run of `scenario` with injected `actions`; `seed` replaces its own."""
+        """Create the inputs from a parsed `scenario` and the injected `actions`.
+
+        If `seed` is None, the scenario's seed is used.
+        """
         seed, actions = scenario.seed if seed is None else seed, tuple(actions)
         inputs = cls(scenario.name, scenario.text, seed, tuple(map(str, actions)), scenario.rules)
-        vars(inputs).update(scenario=scenario, actions=actions)  # so nothing is parsed again
+        vars(inputs).update(scenario=scenario, actions=actions)  # This avoids parsing them again.
         return inputs
 
     def __reduce__(self) -> tuple[object, ...]:
-        # With the parsed scenario: it brings the code of its node to another process.
+        # Include the parsed scenario, because it carries the node's code to the other process.
         return RunInputs, astuple(self), vars(self)
 
     @cached_property
     def scenario(self) -> Scenario:
-        """The parsed text."""
+        """The scenario that is parsed from `text`."""
         return parse_scenario(self.text, self.name, rules=self.rules)
 
     @cached_property
@@ -75,7 +83,10 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
 
     @cached_property
     def tested_key(self) -> str | None:
-        """The key that the scenario uses most, of several the first; None: it uses none."""
+        """The key that the scenario's operations use most often, or None if there are none.
+
+        In a tie, the key that appears first is chosen.
+        """
         timeline = [*course_timeline(self.scenario, self.seed), *self.scenario.timeline]
         uses = Counter(one.key for one in timeline if isinstance(one, ClientOperation))
         return max(uses, key=uses.__getitem__, default=None)
@@ -87,17 +98,17 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
 
     @property
     def peers(self) -> int:
-        """The highest number of a peer, with those that join."""
+        """The highest peer number in the run, including peers that join later."""
         return _highest_peer(self.scenario, self.actions)
 
     @property
     def ticks(self) -> int:
-        """The length of the run."""
+        """The length of the run in ticks."""
         return self.scenario.ticks
 
     @property
     def conf(self) -> str:
-        """The whole run as one `.conf`."""
+        """The text of a `.conf` that reproduces this run, with seed, rules and injected actions."""
         return run_to_conf(self.text, self.seed, self.scenario.rules, self.lines)
 
     def with_action(self, action: Action) -> "RunInputs":
@@ -111,17 +122,17 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
         return replace(self, lines=self.lines[:-1])
 
     def truncated(self, tick: int) -> "RunInputs":
-        """Return the inputs with the actions injected before `tick` only."""
+        """Return a copy that keeps only the injected actions whose tick is before `tick`."""
         return replace(self, lines=tuple(str(one) for one in self.actions if one.tick < tick))
 
     def lengthened(self, ticks: int) -> "RunInputs":
-        """Return the inputs of a run that has the same events, and lasts at least `ticks` ticks."""
+        """Return the inputs of the same run, extended if needed to last at least `ticks` ticks."""
         if ticks <= self.ticks:
             return self
         return replace(self, text=with_value(self.text, "TICKS", str(ticks)))
 
     def cluster(self, trace: bool = False, counted: Layer | None = None) -> Cluster:
-        """Return the cluster before the first tick; for the parameters, see `play`."""
+        """Create a cluster that is ready for the first tick. The arguments are as in `play`."""
         return Cluster(
             self.scenario, seed=self.seed, actions=self.actions, trace=trace, counted=counted
         )
@@ -136,14 +147,16 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
         without: Collection[Action] = (),
         yield_now: Callable[[], object] | None = None,
     ) -> Cluster:
-        """Pass the events of the ticks before `until` to `observers`; return the cluster then.
+        """Compute the run, pass its events to `observers`, and return the final cluster.
 
-        until: None for the whole run.
-        trace: whether to emit events about single messages (`MessagesSent`, `MessagesHeld`,
-        `MessagesReleased`, `MessagesCounted`).
-        counted: layer whose messages are counted even without `trace`.
-        without: actions that are left out.
-        yield_now: called after every tick; lets a server handle other requests.
+        Args:
+            observers: The objects that receive the events.
+            until: The tick to stop before, or None to compute the whole run.
+            trace: Whether to emit events for individual messages (`MessagesSent`, `MessagesHeld`,
+                `MessagesReleased` and `MessagesCounted`).
+            counted: A network layer whose messages are counted even without `trace`.
+            without: Actions to leave out of the run.
+            yield_now: Called after every tick, so that a server can handle other requests.
         """
         cluster = self.cluster(trace, counted)
         if without:
@@ -159,9 +172,10 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
         *,
         checkpoints: bool = True,
     ) -> "Rerun":
-        """Return the run, to inspect its ticks before `until`; the parameters are those of `play`.
+        """Return a `Rerun`, which recomputes the ticks before `until` on demand.
 
-        checkpoints: whether to save states to go back to; a single pass is faster without them.
+        `until` and `yield_now` are as in `play`. If `checkpoints` is True, states are saved so that
+        going back is fast. A single pass over the run is faster without them.
         """
         from ringscope.simulation.checkpoints import Checkpoints
         from ringscope.simulation.rerun import Rerun, RerunCache

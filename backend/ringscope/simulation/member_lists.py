@@ -1,7 +1,12 @@
-"""The member lists of all peers side by side, and the ticks of their membership protocol.
+"""Store the member lists of all peers in arrays, and run the membership protocol on them.
 
-The protocol defines one turn of one peer (see `ringscope.protocol.membership`).  `run_ticks` gives
-every live peer its turn with the messages that arrive, and reports the changes of its member list.
+A protocol defines one turn of one peer (see `ringscope.protocol.membership`). The kernel
+`run_ticks` gives every running peer its turn and records how its member list changes. `MemberLists`
+owns the arrays, calls the kernel, and turns the changes into events.
+
+A peer's *report* is the row that its messages carry. For each member, it holds a heartbeat or a
+marker for "suspected" or "not listed". Changes are found by comparing a report with the previous
+one. Peers are indexed from 0 in this module.
 """
 
 from collections.abc import Callable, Sequence
@@ -57,28 +62,29 @@ from ringscope.protocol.store.messages import SavedMembers
 from ringscope.randomness import stream_key
 from ringscope.scenario import Scenario
 
-#: The number of this layer in EmulNet.
+#: The index of the membership layer in `EmulNet`.
 MEMBERSHIP = 0
-#: Layers of rows: member lists in two parts, then the reports of even and of odd ticks.
+#: Indexes into the first axis of `Layers`. `REPORT` holds the reports of even ticks, and ``REPORT +
+#: 1`` those of odd ticks.
 HEARTBEAT, LAST_SEEN, REPORT = 0, 1, 2
-#: Columns of a group's peers beyond those of `LocalView.own`: how many messages a peer received in
-#: the last tick, and whether it takes no turns now.
+#: The columns of `PeerTable` that follow those of `LocalView.own`: the number of messages that the
+#: peer received in the last tick, and whether it skips its turn.
 RECEIVED, RESTS = 4, 5
-#: Rows are as wide as a multiple of this many cells, so that loops over them leave no remainder.
+#: Rows are padded to a multiple of this many cells, so that vectorised loops have no remainder.
 LANES = 64
 
-#: [layer, peer, member]
+#: The member lists and reports of all peers, indexed by [layer, peer, member].
 Layers: TypeAlias = np.ndarray[tuple[int, int, int], np.dtype[np.signedinteger[Any]]]
-#: [peer, column]
+#: The status of each peer, indexed by [peer, column].
 PeerTable: TypeAlias = np.ndarray[tuple[int, int], np.dtype[np.int64]]
 
-#: Kinds of changes.
+#: The kinds of changes to a member list.
 JOINED, TRUSTED, SUSPECTED, WAS_REMOVED = range(4)
 KINDS = 4
 _EVENTS: tuple[type[MembershipEvent], ...] = (
     MembersJoined, MembersTrusted, MembersSuspected, MembersRemoved,
 )  # fmt: skip
-#: Longer columns of an event stay arrays: a Python integer takes 32 bytes.
+#: An event's column stays an array if it is longer than this, because a Python int takes 32 bytes.
 _LONG = 4096
 
 
@@ -88,7 +94,7 @@ _LONG = 4096
 def turn(
     me: LocalView, now: int, rules: lists.MembershipConfig, inbox: Inbox, outbox: Codes
 ) -> None:
-    """Run the turn of a peer; replaced by the turn of the chosen protocol, see `kernel_with`."""
+    """A placeholder for one peer's turn. `kernel_with` replaces it with the protocol's function."""
 
 
 def run_ticks(
@@ -107,16 +113,17 @@ def run_ticks(
     facts: Codes,
     counts: Codes,
 ) -> tuple[int, Codes, Codes]:
-    """Run the turns of all live peers, in order, in the ticks before `until`.
+    """Run the membership turns of all running peers, from tick `now` to just before `until`.
 
-    Messages `arriving` at peers that are down are dropped; resting peers receive none and take no
-    turn.  Messages sent arrive in the next tick, unless `effects` and `ends` stop them.
+    Tick `now` is always run. Messages to peers that are down are dropped. A peer that skips its
+    turn receives nothing. Messages arrive in the tick after they were sent, unless the network
+    faults in `effects` and `ends` drop them. If `alert` is True, the loop stops after a tick in
+    which a member was added or removed.
 
-    alert: stop after a tick in which a member was added or removed.
-
-    Returns the last tick, its outbox, and the changes of all ticks; the first cell of both says how
-    many entries follow.  `counts` has for each tick the messages sent, received and lost (unknown
-    for the last tick), and the end of its changes.
+    Returns the last tick that was run, the outbox of that tick, and the list changes of all ticks.
+    The first cell of each of these two arrays is the number of entries that follow. Also fills one
+    row of `counts` per tick: the messages sent, received and lost (unknown for the last tick), and
+    the number of changes so far.
     """
     size = len(peers)
     first = now
@@ -133,7 +140,7 @@ def run_ticks(
             if own[STATE] == DOWN:
                 continue
             if own[RESTS]:
-                copy_into(report, before)  # its last report, to compare with the next one
+                copy_into(report, before)  # Keep its last report, to compare with the next.
                 continue
             mine = borrowed(messages)[starts[number] : starts[number + 1]]
             own[RECEIVED] = len(mine)
@@ -157,7 +164,7 @@ def run_ticks(
             if starting or reports_differ(report, before):
                 diff_reports(number, starting, report, before, facts)
             if was_joining and own[STATE] == MEMBER and has_at_most(report, 1):
-                send(facts, JOINED, number, number)  # it has started the group anew
+                send(facts, JOINED, number, number)  # The peer has founded a new group.
             own[LAST_TURN] = now
         sent = outbox[1 : outbox[0] + 1]
         count = counts[now - first]
@@ -174,8 +181,9 @@ def run_ticks(
 
 @kernel
 def by_target(inbox: Codes, size: int) -> tuple[Codes, Codes]:
-    """Sort the inbox by target, keeping its order; peer i has the messages from starts[i] to
-    starts[i + 1].
+    """Sort messages by receiver with a stable sort, and return ``(starts, messages)``.
+
+    The messages for peer i are ``messages[starts[i] : starts[i + 1]]``.
     """
     starts = np.zeros(size + 1, np.int64)
     for message in inbox:
@@ -193,7 +201,7 @@ def by_target(inbox: Codes, size: int) -> tuple[Codes, Codes]:
 
 @kernel
 def ensure_capacity(buffer: Codes, more: int) -> Codes:
-    """Return the buffer, or a larger copy if it has no room for `more` entries."""
+    """Return `buffer` if `more` further entries fit into it, and otherwise a larger copy."""
     used = buffer[0] + 1
     if len(buffer) >= used + more:
         return buffer
@@ -204,7 +212,7 @@ def ensure_capacity(buffer: Codes, more: int) -> Codes:
 
 @kernel
 def reports_differ(report: Row, before: Row) -> bool:
-    """Return whether a report trusts, suspects or omits other members than the one before."""
+    """Return whether two reports differ in any member's status: trusted, suspected or unlisted."""
     found = False
     for member in range(len(report)):
         found |= min(report[member], 0) != min(before[member], 0)
@@ -213,9 +221,10 @@ def reports_differ(report: Row, before: Row) -> bool:
 
 @kernel
 def diff_reports(me: int, starting: bool, report: Row, before: Row, facts: Codes) -> None:
-    """Append the changes between two reports of a peer.
+    """Append to `facts` each change of a member's status between two reports of peer `me`.
 
-    starting: the peer had no member list before.  Changes of its own entry are left out.
+    If `starting` is True, the peer had no member list before, and `before` is ignored. Changes to
+    the peer's own entry are left out.
     """
     for member in range(len(report)):
         was = UNLISTED if starting else min(before[member], 0)
@@ -233,7 +242,7 @@ def diff_reports(me: int, starting: bool, report: Row, before: Row, facts: Codes
 
 @kernel
 def lists_changed(facts: Codes) -> bool:
-    """Return whether a member was added or removed, not only suspected or trusted again."""
+    """Return whether the changes in `facts` include adding or removing a member."""
     found = False
     for fact in facts:
         found |= fact >> KIND_SHIFT in (JOINED, WAS_REMOVED)
@@ -244,7 +253,10 @@ def lists_changed(facts: Codes) -> bool:
 
 
 def membership_events(first: int, facts: Codes, counts: Codes) -> dict[int, list[MembershipEvent]]:
-    """Return the changes in the ticks from `first` on as events by tick, one for each kind."""
+    """Convert the list changes that `run_ticks` recorded into events, grouped by tick.
+
+    `first` is the tick of the first row of `counts`. A tick has at most one event of each kind.
+    """
     changes: dict[int, list[MembershipEvent]] = {}
     observers, members = np.empty(len(facts), np.int64), np.empty(len(facts), np.int64)
     starts = np.zeros(KINDS * len(counts) + 1, np.int64)
@@ -259,10 +271,11 @@ def membership_events(first: int, facts: Codes, counts: Codes) -> dict[int, list
 
 @kernel
 def by_kind(facts: Codes, ends: Codes, observers: Codes, members: Codes, starts: Codes) -> None:
-    """Sort the changes of each tick by kind, otherwise keeping their order.
+    """Sort the list changes in `facts` by tick and then by kind, with a stable sort.
 
-    Writes to `observers`, `members` (numbered from 1) and `starts`, the first index of each tick
-    and kind; returning new arrays would take longer.
+    The changes of tick i end at index ``ends[i]``. The results are written to `observers` and
+    `members` (numbered from 1), and to `starts`, which gets the first index of each combination of
+    tick and kind. This is faster than returning new arrays.
     """
     tick = 0
     for place in range(len(facts)):
@@ -291,10 +304,12 @@ def _column(values: Codes) -> Sequence[int]:
 
 
 class TickResults(msgspec.Struct, frozen=True, gc=False):
-    """The results of some ticks.
+    """The results of the membership turns of one or more consecutive ticks.
 
-    counts: for each tick the messages sent, received and lost (unknown for the last one).
-    changes: of member lists, by tick.
+    Attributes:
+        counts: For each tick, the numbers of messages sent, received and lost. The caller has to
+            fill in the losses of the last tick that a kernel has run.
+        changes: Maps a tick to the events that describe how member lists changed in it.
     """
 
     counts: list[list[int]]
@@ -302,15 +317,18 @@ class TickResults(msgspec.Struct, frozen=True, gc=False):
 
 
 class MemberLists:
-    """What every peer knows about every other one.  Peers are numbered from 0 here.
+    """The member lists of all peers. Peers are indexed from 0 unless stated otherwise.
 
-    heartbeat, last_seen: one row per peer, one column per member.
-    state, last_turn: of each peer.
-    are_saved: whether a peer's list survives its stop, as it does from rules 7 on.
-    saved: these lists, by the peer's number from 1.
+    Attributes:
+        heartbeat: The latest heartbeats, with one row per peer and one column per member.
+        last_seen: The ticks in which these heartbeats arrived. A negative value means not listed.
+        state: The state of each peer, such as `MEMBER` or `DOWN`.
+        last_turn: The tick of each peer's last turn.
+        are_saved: Whether a peer's list is saved when it stops, which happens from rules 7 on.
+        saved: The saved lists, by peer number (counted from 1).
     """
 
-    #: Whether a membership protocol takes turns on these lists.
+    #: Whether a built-in membership protocol maintains these lists.
     has_protocol = True
 
     def __init__(self, size: int, scenario: Scenario, ticks: int, seed: int) -> None:
@@ -326,14 +344,14 @@ class MemberLists:
         self._rows: Layers = np.zeros((4, 0, 0), _cell(ticks))
         self._peers: PeerTable = np.zeros((0, RESTS + 1), np.int64)
         self._rings: list[Ring | None] = []
-        self._stale_rings: dict[int, None] = {}  # peers whose rings are to be computed again
-        self._members: list[int] | None = None  # None: to be computed again
+        self._stale_rings: dict[int, None] = {}  # The peers whose rings must be recomputed.
+        self._members: list[int] | None = None  # None if it must be recomputed.
         self._late = DelayedReports()
         self._resting = False
         self.grow(size)
 
     def grow(self, size: int) -> None:
-        """Make room for `size` peers; new ones are down and in no member list."""
+        """Add peers until there are `size` of them. New peers are down and in no member list."""
         old = self.size
         rows = np.full((4, size, _width(size)), UNLISTED, self._rows.dtype)
         rows[LAST_SEEN] = ABSENT
@@ -360,7 +378,7 @@ class MemberLists:
         self._facts: Codes = np.zeros(64, np.int64)
 
     def __getstate__(self) -> dict[str, object]:
-        """Leave out the buffers, and the views, which pickle would turn into separate arrays."""
+        """Omit the scratch buffers, and the array views, which pickle would turn into copies."""
         return {name: value for name, value in vars(self).items() if name not in _REMADE}
 
     def __setstate__(self, state: dict[str, object]) -> None:
@@ -368,20 +386,23 @@ class MemberLists:
         self._make_views()
 
     def state_for_hash(self) -> object:
-        """Return the state that `state_hash` covers."""
-        seek = self._peers[:, SEEKS].any()  # hashes of rules 6 lack that column
+        """Return the state to include in `state_hash`."""
+        seek = self._peers[:, SEEKS].any()  # Hashes under rules 6 do not include this column.
         peers = self._peers if seek else np.delete(self._peers, SEEKS, axis=1)
         return self._rows, peers, self._late.written, self._late.rows
 
     def start(self, peer: int, now: int, founder: bool, seeks: bool = False) -> None:
-        """Start a peer with an empty member list; a `founder` is a member at once, others join.
+        """Start a peer with an empty member list.
 
-        seeks: it joins by `seek_group`.
+        A `founder` is a member at once, while any other peer has to join. If `seeks` is True, the
+        peer sends join requests to more and more peers, not only to the introducer (see
+        `seek_group`).
         """
         self.heartbeat[peer] = UNLISTED
         self.last_seen[peer] = ABSENT
-        self.last_seen[peer, 0] = REMOVED  # all peers know the introducer and contact it again
-        self.heartbeat[peer, peer] = now - 1  # its first turn adds one
+        # Every peer knows the introducer, and keeps contacting it like a removed member.
+        self.last_seen[peer, 0] = REMOVED
+        self.heartbeat[peer, peer] = now - 1  # Its first turn adds one.
         self.last_seen[peer, peer] = now
         self._peers[peer, SINCE], self._peers[peer, SEEKS] = now, seeks
         self.last_turn[peer] = now - 1
@@ -402,9 +423,10 @@ class MemberLists:
         self.invalidate_ring(peer)
 
     def has_met_others(self, peer: int) -> bool:
-        """Return whether a peer has ever had another's heartbeat, or the group began with one peer.
+        """Return whether `peer` has seen another peer's heartbeat, or the run began with one peer.
 
-        If the first peer goes down before any other joins, the others found the group without it.
+        This is False if the first peer goes down before any other joins. The others then found the
+        group without it.
         """
         return bool((self.heartbeat[peer] >= 0).sum() >= self._smallest_group)
 
@@ -413,16 +435,16 @@ class MemberLists:
         self.saved[peer + 1] = SavedMembers(now, self.listed(peer))
 
     def was_alone(self, peer: int) -> bool:
-        """Return whether a peer has saved a member list without any other peer."""
+        """Return whether `peer` has a saved member list that contains no other peer."""
         saved = self.saved.get(peer + 1)
         return saved is not None and saved.members in ([], [peer + 1])
 
     def leave(self, peer: int) -> None:
-        """Make a peer say goodbye in its next turn."""
+        """Make `peer` announce in its next turn that it is leaving."""
         self.state[peer] = LEAVING
 
     def set_resting(self, resting: NDArray[np.bool_] | None) -> None:
-        """Set the peers that take no turns from now on; None: none."""
+        """Set the mask of the peers that skip their turns from now on. None means no peers."""
         if resting is not None:
             self._peers[:, RESTS] = resting
         elif self._resting:
@@ -437,19 +459,24 @@ class MemberLists:
         until: int = 0,
         alert: bool = True,
     ) -> TickResults:
-        """Run tick `now` with the messages sent in the tick before.
+        """Run the membership turns of tick `now`, and of the following ticks before `until`.
 
-        Continues with the ticks before `until`, in which `rules` may stop messages; with `alert`
-        only until a member list changes.
+        Args:
+            now: The first tick to run.
+            arriving: The messages that were sent in the previous tick.
+            rules: The network faults that may drop messages between these ticks, if there are any.
+            until: The tick to stop before. By default only tick `now` is run.
+            alert: Whether to stop early after a tick in which a member was added or removed.
         """
         reports = self._rows[REPORT + (now + 1) % 2]
         inbox = arriving, reports, self._all_peers
         return self._turns(now, until, alert, inbox, rules or self._no_effects)
 
     def turn_with_arrivals(self, now: int, arriving: Messages, held: Messages) -> TickResults:
-        """Run tick `now` with the `arriving` messages, whatever tick they were sent in.
+        """Run the membership turns of tick `now`, when some messages may have been delayed.
 
-        Messages still `held` keep the reports of their senders as they were.
+        `arriving` are delivered now. `held` are still delayed, so the member lists that they carry
+        are saved for later.
         """
         inbox = self._late.inbox(now, arriving, held, self._rows[REPORT + (now + 1) % 2])
         return self._turns(now, 0, True, inbox, self._no_effects)
@@ -474,7 +501,10 @@ class MemberLists:
         return self._outbox[1 : self._outbox.item(0) + 1]
 
     def reports(self, tick: int) -> Rows:
-        """Return every peer's report of `tick`, which must be the last one computed."""
+        """Return the member list that each peer's messages carried in `tick`, one row per peer.
+
+        `tick` must be the last tick that was computed.
+        """
         return self._rows[REPORT + tick % 2, :, : self.size]
 
     def received(self) -> list[int]:
@@ -494,7 +524,7 @@ class MemberLists:
         self._members = None
 
     def ring(self, peer: int) -> Ring | None:
-        """Return the ring of `peer`'s member list; None while it is no member."""
+        """Return the ring built from `peer`'s member list, or None if it is down or joining."""
         if peer in self._stale_rings:
             del self._stale_rings[peer]
             self._rings[peer] = None
@@ -503,19 +533,17 @@ class MemberLists:
         return self._rings[peer]
 
     def listed(self, peer: int) -> bytes:
-        """Return the member list of `peer`, as bits for `listed_peers`."""
+        """Return the member list of `peer` as a bit set, which `listed_peers` can decode."""
         return np.packbits(self.last_seen[peer] >= 0).tobytes()
 
     def cache_rings(self) -> None:
-        """Compute `members` and all rings now, so that they stay as they are until
-        `invalidate_ring`.
-        """
+        """Compute `members` and all rings now, so that they stay fixed until `invalidate_ring`."""
         self.members()
         for peer in list(self._stale_rings):
             self.ring(peer)
 
 
-#: Attributes that a copy creates anew.
+#: The attributes that are not pickled, because `_make_views` recreates them.
 _REMADE = {
     "heartbeat", "last_seen", "state", "last_turn", "_ticks", "_all_peers", "_no_effects",
     "_outbox", "_facts",
@@ -529,7 +557,7 @@ def _ticks(protocol: str) -> Callable[..., tuple[int, Codes, Codes]]:
 
 @lru_cache(maxsize=4096)
 def shared_ring(listed: bytes, placement: Placement) -> Ring:
-    """Return the ring of the peers whose bits are set: one object for equal lists."""
+    """Return the ring of the peers in the bit set `listed`. Equal lists share one cached ring."""
     return Ring(listed_peers(listed), *placement)
 
 
@@ -539,7 +567,7 @@ def memory_needed(peers: int, ticks: int) -> int:
 
 
 def _cell(ticks: int) -> type[np.int16] | type[np.int32]:
-    """Return the type of a heartbeat: two bytes are enough for runs of fewer than 32,000 ticks."""
+    """Return the integer type for heartbeats. Two bytes suffice for fewer than 32,000 ticks."""
     return np.int16 if ticks < 32_000 else np.int32
 
 
@@ -548,10 +576,13 @@ def _width(size: int) -> int:
 
 
 class DelayedReports:
-    """The reports carried by held messages, as of the tick in which they were sent.
+    """Keeps the member lists (reports) that delayed messages carry, as they were when sent.
 
-    written: tick and sender of each, in order, the tick above `PEER_BITS`.
-    rows: the reports, each stored once.
+    A message only refers to its sender's report, which later ticks overwrite.
+
+    Attributes:
+        written: The key of each saved report, ``tick << PEER_BITS | sender``, in ascending order.
+        rows: The saved reports in the same order. Each is stored only once.
     """
 
     def __init__(self) -> None:
@@ -559,13 +590,14 @@ class DelayedReports:
         self.rows: Rows = np.empty((0, 0), np.int16)
 
     def inbox(self, now: int, arriving: Messages, held: Messages, reports: Rows) -> Inbox:
-        """Return the arriving messages with their reports, and keep the reports of the `held` ones.
+        """Return the `arriving` messages with their reports, and save those of the `held` messages.
 
-        reports: those of the last tick.  A message with an older report has, instead of its sender,
-        an index after the last peer.
+        `reports` are the reports of the previous tick. In a message that is older than that, the
+        sender is replaced by the index of its saved report. These indexes follow those of the
+        peers.
         """
         missing = reports.shape[1] - self.rows.shape[1]
-        if missing:  # the group has grown
+        if missing:  # The group has grown.
             rows = self.rows.astype(reports.dtype)
             self.rows = np.pad(rows, ((0, 0), (0, missing)), constant_values=UNLISTED)
         *inbox, self.written, self.rows = with_delayed(
@@ -578,7 +610,10 @@ class DelayedReports:
 def with_delayed(
     last: int, arriving: Messages, held: Messages, reports: Rows, written: Codes, rows: Rows
 ) -> tuple[Codes, Rows, Codes, Codes, Rows]:
-    """Return the inbox, and the reports to keep after the `last` tick; see `DelayedReports`."""
+    """The kernel behind `DelayedReports.inbox`. `last` is the previous tick.
+
+    Returns the three fields of the `Inbox`, followed by the new values of `written` and `rows`.
+    """
     peers, kept = len(reports), len(written)
     carried, senders, messages = reports, np.arange(peers), arriving[CODE].copy()
     if index_delayed(messages, arriving[SENT], last, written, peers):
@@ -595,10 +630,10 @@ def with_delayed(
 
 @kernel
 def index_delayed(messages: Codes, sent: Codes, last: int, written: Codes, peers: int) -> bool:
-    """Point messages sent before the `last` tick to their reports, which follow those of all
-    `peers`.
+    """Make each message that was sent before tick `last` refer to its saved report.
 
-    Returns whether there are any.
+    The sender field is replaced, in place, by `peers` plus the report's index in `written`. Returns
+    whether any message was changed.
     """
     found = False
     for number in range(len(messages)):
@@ -612,7 +647,7 @@ def index_delayed(messages: Codes, sent: Codes, last: int, written: Codes, peers
 
 @kernel
 def carries(messages: Codes, sent: Codes, written: Codes) -> NDArray[np.bool_]:
-    """Return which of the reports `written` are carried by the messages."""
+    """Return a mask of the report keys in `written` that any of the `messages` refers to."""
     needed = np.zeros(len(written), np.bool_)
     for number in range(len(messages)):
         source = (messages[number] >> PEER_BITS) & PEER_MASK

@@ -1,4 +1,4 @@
-"""Plays a cluster and passes every event to observers; `RunInputs.play` is the way to it."""
+"""Run a cluster and pass its events to observers. Most code uses this through `RunInputs.play`."""
 
 import gc
 from collections.abc import Callable, Iterable, Iterator
@@ -10,9 +10,10 @@ from ringscope.simulation.cluster import Cluster
 
 
 class EventObserver(Protocol):
-    """Receives the events of a run, each once and in order.  Must not modify the run.
+    """Receives the events of a run, each once and in order. It must not modify the run.
 
-    With an attribute `handlers` (a dict from event type to function) it receives only those types.
+    If an observer has an attribute `handlers`, a dict from event type to function, those functions
+    are called instead of `on_event`, and other event types are skipped.
     """
 
     def on_event(self, event: AnyEvent) -> None:
@@ -20,7 +21,7 @@ class EventObserver(Protocol):
 
 
 class EventDispatcher(dict[type, tuple[Callable[[Any], object], ...]]):
-    """Handlers by event type."""
+    """Passes events to observers. As a dict, it caches the handlers of each event type."""
 
     def __init__(self, observers: Iterable[EventObserver]) -> None:
         self._observers = tuple(observers)
@@ -41,7 +42,8 @@ def _handler(observer: Any, kind: type) -> Callable[[Any], object] | None:
     handlers: dict[type, Callable[[Any], object]] | None = getattr(observer, "handlers", None)
     if handlers is not None:
         return handlers.get(kind)
-    name = "on_event" if hasattr(observer, "on_event") else "see"  # its name in release 0.6
+    # In release 0.6, `on_event` was called `see`.
+    name = "on_event" if hasattr(observer, "on_event") else "see"
     handler: Callable[[Any], object] = getattr(observer, name)
     return handler
 
@@ -52,9 +54,9 @@ def play(
     until: int | None = None,
     yield_now: Callable[[], object] | None = None,
 ) -> None:
-    """Compute the ticks before `until`; None: to the end of the run.
+    """Advance `cluster` to tick `until`, or to the end if that is None, and dispatch its events.
 
-    yield_now: called after every tick.  Without it, undisturbed ticks are computed together.
+    `yield_now` is called after every tick. Without it, several ticks may be computed in one batch.
     """
     end = cluster.ticks if until is None else min(until, cluster.ticks)
     while cluster.tick < end:
@@ -65,15 +67,15 @@ def play(
 
 @contextmanager
 def deferred_gc() -> Iterator[None]:
-    """Collect garbage once at the end instead of during the runs inside.
+    """Disable the garbage collector inside the block, and run it once at the end.
 
-    Runs create no cycles, and looking for them took a fifth of the time.
+    Runs create no reference cycles, and searching for cycles took a fifth of their time.
     """
     collects = gc.isenabled()
     gc.disable()
     try:
         yield
     finally:
-        if collects:  # else an outer call does it
+        if collects:  # Otherwise an enclosing block does this.
             gc.collect(0)
             gc.enable()

@@ -1,4 +1,9 @@
-"""Runs that can be computed again, to inspect some of their ticks in detail."""
+"""Recompute parts of a run to inspect them in detail, or to see what a change would have done.
+
+A run does not store its past states. `Rerun` computes them again, starting from a checkpoint if
+there is one. A *span* is a batch of consecutive ticks, which is faster to compute than the same
+ticks one by one.
+"""
 
 from collections.abc import Callable, Collection, Container, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager
@@ -21,13 +26,14 @@ from ringscope.scenario import Scenario
 from ringscope.simulation.checkpoints import CHECKPOINT_INTERVAL, Checkpoints
 from ringscope.simulation.cluster import Cluster
 
-#: More than an interval, so that the last messages before a fault follow a checkpoint, too.
+#: A checkpoint is saved if a fault is due within this many ticks. This is more than one interval,
+#: so that the last messages before the fault also come after a checkpoint.
 _BEFORE_FAULT = CHECKPOINT_INTERVAL + 5
 _TRAFFIC = frozenset({MessagesSent, MessagesHeld, MessagesReleased})
 
 
 class QueryError(ValueError):
-    """A query that this run cannot answer; the message states the reason."""
+    """A question about a run cannot be answered. The message says why."""
 
 
 class _TickFields(NamedTuple):
@@ -37,20 +43,21 @@ class _TickFields(NamedTuple):
 
 
 class ComputedTick(_TickFields):
-    """A tick that has just been computed: the cluster after it, and its events.
+    """A tick that has just been computed: the cluster after the tick, its number and its events.
 
-    In a span, the events of the ticks before it come first; no fault begins or ends between them.
-    Its properties are cached, since each of a hundred traced operations may ask for them.
+    If several ticks were computed in one batch, `number` is the last tick and `events` covers all
+    of them. No fault begins or ends between these ticks. The properties are cached, because
+    hundreds of traced operations may read them.
     """
 
     @cached_property
     def traffic(self) -> list[MessagesSent | MessagesHeld | MessagesReleased]:
-        """Its events about single messages."""
+        """The events of this tick that list individual messages as sent, held or released."""
         return [event for event in self.events if type(event) in _TRAFFIC]  # type: ignore[misc]
 
     @cached_property
     def peers_up(self) -> list[bool]:
-        """By peer (peer p at p - 1): whether it was up when messages arrived in this tick."""
+        """Whether each peer was up when this tick's messages arrived, at index ``peer - 1``."""
         up: list[bool] = (self.cluster.group.state != DOWN).tolist()
         for event in self.events:
             if type(event) is PeerLeft or type(event) is NodeFailed:
@@ -61,11 +68,14 @@ class ComputedTick(_TickFields):
 
 
 class RerunCache:
-    """Results of a run that make the next rerun faster: the last cluster, and checkpoints.
+    """Speeds up repeated reruns by keeping checkpoints and the most recently used cluster.
 
-    checkpoints: None to keep none.
-    operations: by transaction, as far as the run has been computed.
-    alternatives: if it is set, answers keep their `why.alternatives` there for the next ones.
+    Args:
+        checkpoints: Where to save checkpoints, or None to save none.
+
+    Attributes:
+        operations: The client operations of the ticks computed so far, by transaction number.
+        alternatives: If not None, `why.alternatives` caches its results here between queries.
     """
 
     def __init__(self, checkpoints: Checkpoints | None = None) -> None:
@@ -75,7 +85,7 @@ class RerunCache:
         self._last: Cluster | None = None
 
     def on_tick(self, tick: ComputedTick, saves: bool = True) -> None:
-        """Store the operations of `tick`; saves: and a checkpoint, if one is due."""
+        """Record the operations that started in `tick`. If `saves`, also save a due checkpoint."""
         for event in tick.events:
             if type(event) is OperationStarted:
                 self.operations[event.transaction] = event
@@ -83,7 +93,7 @@ class RerunCache:
             self._checkpoints.save(tick.cluster)
 
     def keep_cluster(self, cluster: Cluster) -> None:
-        """Store a cluster that is no longer in use."""
+        """Keep `cluster` for reuse by `take_cluster`, and close the previously kept cluster."""
         self._drop_cluster()
         self._last = cluster
 
@@ -93,10 +103,15 @@ class RerunCache:
             self._last = None
 
     def __del__(self) -> None:
-        self._drop_cluster()  # it refers to itself, and would wait for the garbage collector
+        # A cluster has reference cycles, so its processes would otherwise run until the next
+        # garbage collection.
+        self._drop_cluster()
 
     def take_cluster(self, tick: int) -> Cluster | None:
-        """Remove and return the latest cluster that is not after `tick`; None if there is none."""
+        """Return the most advanced saved cluster that has not passed `tick`, or None.
+
+        This is either the kept cluster or a restored checkpoint. The caller becomes its owner.
+        """
         if self._last is not None and self._last.tick > tick:
             self._drop_cluster()
         last, self._last = self._last, None
@@ -108,11 +123,13 @@ class RerunCache:
 
 @dataclass(frozen=True, slots=True)
 class Rerun:
-    """A run that can be computed again, up to tick `until`; `RunInputs.rerun` makes one.
+    """Recomputes the ticks of a run on demand. Create it with `RunInputs.rerun`.
 
-    new_cluster: returns its cluster before the first tick.
-    yield_now: called after every tick; lets a server handle other requests.
-    injected: the actions that a person added while it played.
+    Attributes:
+        new_cluster: Creates the run's cluster in its initial state.
+        until: The tick before which `ticks` and `spans` stop.
+        yield_now: Called after every tick or batch, so that a server can handle other requests.
+        injected: The actions that a user added while the run was in progress.
     """
 
     scenario: Scenario
@@ -124,7 +141,7 @@ class Rerun:
 
     @contextmanager
     def cluster_at(self, tick: int) -> Iterator[Cluster]:
-        """Lend the cluster after `tick` ticks."""
+        """Provide the cluster as it is after `tick` ticks, for use inside the `with` block only."""
         cluster = self.cache.take_cluster(tick) or self.new_cluster()
         try:
             while cluster.tick < tick and not cluster.finished:
@@ -137,9 +154,9 @@ class Rerun:
     def ticks(
         self, until: int | None = None, traced: Container[int] = range(0), since: int = 0
     ) -> Iterator[ComputedTick]:
-        """Yield the ticks from `since` to `until` - 1; None: to the end.
+        """Compute and yield each tick from `since` to just before `until`, or to the end if None.
 
-        traced: ticks that have events about each message.
+        Only the ticks in `traced` have events for individual messages.
         """
         end = self.until if until is None else min(until, self.until)
         with self.cluster_at(since) as cluster:
@@ -148,9 +165,10 @@ class Rerun:
                 self.yield_now()
 
     def spans(self, until: int | None = None, back_to: int | None = None) -> Iterator[ComputedTick]:
-        """Yield the ticks before `until` in spans, which is faster if only their events matter.
+        """Yield the ticks before `until` in batches, which is faster if only the events are needed.
 
-        back_to: the only tick to which the caller returns, so that one checkpoint is enough.
+        If the caller will later return to only one tick, passing it as `back_to` avoids saving
+        other checkpoints.
         """
         end = self.until if until is None else min(until, self.until)
         with self.cluster_at(0) as cluster:
@@ -159,13 +177,16 @@ class Rerun:
                 self.yield_now()
 
     def ticks_without(self, actions: Collection[Action], since: int) -> Iterator[ComputedTick]:
-        """Yield the ticks of the run without `actions`, from `since` or earlier to its end."""
+        """Yield the ticks of a variant of the run in which `actions` are left out.
+
+        The first tick is `since` or an earlier one, and the last tick is the end of the run.
+        """
         yield from self._other_ticks(self._cluster_without(actions, since))
 
     def spans_without(
         self, actions: Collection[Action], since: int, until: int
     ) -> Iterator[ComputedTick]:
-        """Yield, like `ticks_without`, the ticks before `until` in spans."""
+        """Like `ticks_without`, but yield the ticks in batches and stop before tick `until`."""
         with closing(self._cluster_without(actions, since)) as cluster:
             while cluster.tick < until and not cluster.finished:
                 yield _span(cluster, until)
@@ -178,12 +199,12 @@ class Rerun:
         return cluster
 
     def ticks_with_timeout(self, ticks: int) -> Iterator[ComputedTick]:
-        """Yield all ticks of the run with another `OPERATION_TIMEOUT`."""
+        """Yield all ticks of a variant of the run in which `OPERATION_TIMEOUT` is `ticks`."""
         same, scenario = self.new_cluster(), self.scenario.with_(operation_timeout=ticks)
         return self._other_ticks(Cluster(scenario, seed=same.seed, actions=same.injected()))
 
     def ticks_with(self, others: Mapping[Action, Action]) -> Iterator[ComputedTick]:
-        """Yield all ticks of the run with `others` in the places of some actions."""
+        """Yield all ticks of a variant in which `others` maps actions to their replacements."""
         cluster = self.new_cluster()
         cluster.replace_actions(others)
         return self._other_ticks(cluster)
@@ -195,8 +216,10 @@ class Rerun:
                 self.yield_now()
 
     def _passed(self, tick: ComputedTick, back_to: int | None = None) -> ComputedTick:
-        """A checkpoint takes as long as the ticks since the last one, so a pass saves only those
-        shortly before a fault: the run without that fault begins there.
+        """Record `tick` in the cache and return it. Save a checkpoint only if a fault is near.
+
+        Saving a checkpoint takes as long as computing the ticks since the previous one. It pays off
+        before a fault, because the variant of the run without that fault starts there.
         """
         coming = range(tick.number + 1, tick.number + 1 + _BEFORE_FAULT)
         is_due = coming.start % CHECKPOINT_INTERVAL == 0 and tick.cluster.has_fault_in(coming)
@@ -206,7 +229,7 @@ class Rerun:
 
 
 def _span(cluster: Cluster, until: int) -> ComputedTick:
-    """Compute some ticks before `until`, up to the next checkpoint at most."""
+    """Compute a batch of ticks, stopping at `until` or the next checkpoint tick at the latest."""
     cluster.trace = False
     checkpoint = cluster.tick - cluster.tick % CHECKPOINT_INTERVAL + CHECKPOINT_INTERVAL
     events = cluster.advance(min(until, checkpoint, cluster.ticks))

@@ -1,4 +1,4 @@
-"""`run`, the released way to play a scenario; Ringscope itself calls `RunInputs.play`."""
+"""The public function `run`, which runs a scenario. Internal code uses `RunInputs.play`."""
 
 from collections.abc import Iterable
 
@@ -21,7 +21,10 @@ def run(
     counted: Layer | None = None,
     until: int | None = None,
 ) -> Cluster:
-    """Play `scenario` and return its cluster; see `RunInputs.of` and `RunInputs.play`."""
+    """Run `scenario`, pass its events to `observers`, and return the final cluster.
+
+    The arguments are described in `RunInputs.of` and `RunInputs.play`.
+    """
     return RunInputs.of(scenario, seed, actions).play(
         observers, until, trace=trace, counted=counted
     )

@@ -1,7 +1,8 @@
-"""The name of a run: its scenario, the code of its peers, membership, seed and rules.
+"""Turn the way in which a user specifies a run into its `RunInputs`.
 
-The shell, the server and the library all put a run together here, and a command that is printed for
-it comes from here.
+A user names a scenario, and may override the peers' code, the membership protocol, the seed and the
+rules. The command line, the server and the library all use `RunName` for this. It also builds the
+shell command that reproduces the run.
 """
 
 from collections.abc import Sequence
@@ -21,23 +22,27 @@ if TYPE_CHECKING:
 
 
 class ConfText(NamedTuple):
-    """The text of a `.conf` that is in no file."""
+    """A scenario that is given as a name and a `.conf` text, instead of as a file."""
 
     name: str
     text: str
 
 
 Code: TypeAlias = "Named | NodeCode | type"
-#: Code stands for its own scenario.
+#: Where a scenario comes from. If it is a node's code, that node's own scenario is used.
 Source: TypeAlias = "Code | ConfText | Scenario"
 
 
 @dataclass(frozen=True)
 class RunName:
-    """A run as somebody has named it; a field that is None is as the scenario says.
+    """A run as a user specified it: the source of a scenario, and optional overrides.
 
-    source: where the scenario comes from.  node: the code of its peers.
-    What is derived from it raises `ScenarioError` if a field is invalid, or cannot apply.
+    A field that is None leaves the scenario's value unchanged. The properties raise `ScenarioError`
+    if a field is invalid or does not apply to the scenario.
+
+    Attributes:
+        source: A file, a `.conf` text, a parsed scenario, or a node whose own scenario is used.
+        node: The code that the peers run.
     """
 
     source: Source
@@ -53,7 +58,10 @@ class RunName:
         node: "Code | PathLike[str] | str | None" = None,
         **fields: Any,
     ) -> "RunName":
-        """Return the name with its words looked up on the disk; never pass it a client's words."""
+        """Create a `RunName`, resolving names and paths on the local disk.
+
+        Never pass input from a remote client, because it could name any file.
+        """
         if source == "":  # As a path it would be the current folder, which may hold a solution.
             raise ScenarioError("the name of the scenario is empty; give a name, a path or a text")
         return cls(
@@ -64,32 +72,33 @@ class RunName:
 
     @property
     def files(self) -> list[Named]:
-        """The files and folders that it names."""
+        """The files and folders that `source` and `node` refer to."""
         return [one for one in (self.source, self.node) if isinstance(one, Named)]
 
     @cached_property
     def scenario(self) -> Scenario:
-        """The scenario with all fields applied but the seed, which is no part of its text."""
+        """The scenario with all overrides applied, except for the seed, which `inputs` applies."""
         scenario = self._with_node()
         for key, value in ("MEMBERSHIP", self.membership), ("RULES", self.rules):
             if value is not None:
                 setting = SETTINGS[key]
-                try:  # It is read first: as a text, a value could bring further lines with it.
+                try:  # Parse the value first, so that it cannot smuggle extra lines into the text.
                     values: dict[str, Any] = {setting.field: setting.read(str(value))}
                     scenario = scenario.with_(**values)
-                except ScenarioError as error:  # its line is in no file of the user's
+                # The line number would not match any file of the user's.
+                except ScenarioError as error:
                     raise ScenarioError(error.reason) from None
         scenario.check_code()
         return scenario
 
     @cached_property
     def inputs(self) -> RunInputs:
-        """The run."""
+        """The `RunInputs` of this run, including the seed override."""
         return RunInputs.of(self.scenario, self.seed)
 
     @cached_property
     def _code(self) -> "NodeCode":
-        """The code that it names, as its node or else in place of a scenario."""
+        """The loaded code of `node`, or of `source` if no node is given."""
         from ringscope.scenario.with_node import node_code
 
         return node_code(cast(Code, self.node or self.source))
@@ -112,21 +121,22 @@ class RunName:
 
     @property
     def is_node(self) -> bool:
-        """Whether it names code in place of a scenario."""
+        """Whether `source` is a node's code instead of a scenario."""
         if isinstance(self.source, Named):
             return is_node_file(self.source.path)
         return not isinstance(self.source, ConfText | Scenario)
 
     def with_source(self, source: Source) -> "RunName":
-        """Return the name of another scenario, with the same peers, seed and rules."""
+        """Return a `RunName` for another scenario, with the same code and the same overrides."""
         own = cast(Code, self.source) if self.is_node else None
         other = replace(self, source=source, node=self.node or own)
-        if isinstance(other.node, Named):  # it is not read again: it may have been saved anew
+        # Reuse the loaded code, because the file may have changed since it was read.
+        if isinstance(other.node, Named):
             vars(other)["_code"] = self.scenario.code
         return other
 
     def course_tests(self) -> "list[RunName]":
-        """Return the course's scenarios for the code of its peers; see `course_scenarios`."""
+        """Return a `RunName` for each of the course's test scenarios that applies to this code."""
         from ringscope.scenario.with_node import course_scenarios
 
         tests = course_scenarios(cast("NodeCode", self.scenario.code))
@@ -135,7 +145,10 @@ class RunName:
     # --- commands -------------------------------------------------------------------------------
 
     def words(self, *others: "RunName") -> list[str]:
-        """Return the arguments that name it in the shell, with `others` that differ in scenario."""
+        """Return the command-line arguments that specify this run.
+
+        The scenarios of `others` are added as further arguments, and share this run's options.
+        """
         options = {
             "--node": self.node and _word(self.node),
             "--membership": self.membership,
@@ -146,7 +159,7 @@ class RunName:
         return [*(_word(one.source) for one in (self, *others)), *map(str, given)]
 
     def command(self, verb: str, *more: str, others: Sequence["RunName"] = ()) -> str:
-        """Return a command line for it, with `more` options."""
+        """Return the command line ``ringscope <verb> ...`` for this run, with `more` appended."""
         from ringscope.system.shell import command_line
 
         return command_line(["ringscope", verb, *self.words(*others), *more])

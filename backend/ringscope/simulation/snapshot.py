@@ -1,4 +1,4 @@
-"""The state of a cluster at one tick as an immutable value, for drawing."""
+"""Describe the state of a cluster at one tick as an immutable `Snapshot`, for the dashboard."""
 
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
@@ -24,30 +24,31 @@ Matrix = NDArray[Any]
 PeerState = Literal["waiting", "joining", "member", "leaving", "failed", "left"]
 Unknown = Literal["messages", "ages", "positions", "keys"]
 
-#: In `Snapshot.ages`: the observer does not have the member in its list.
+#: The value in `Snapshot.ages` for a member that is not in the observer's list.
 NOT_LISTED = 255
 
-#: More positions on the ring than this are not listed.
+#: `Snapshot.places` is omitted if the ring has more positions than this.
 PLACES_SHOWN = 1000
-#: Keys listed one by one.
+#: The maximum number of keys in a snapshot.
 KEYS_SHOWN = 500
-#: Of more membership messages only every second, third, ... one is listed.
+#: The maximum number of membership messages in a snapshot. If there are more, they are sampled.
 GOSSIP_SHOWN = 1000
-#: Largest side of the square of ages; larger clusters are condensed.
+#: The maximum side length of the matrix of ages. In larger clusters, a cell covers several peers.
 AGES_SIDE = 1000
-#: Rows of the membership matrices processed at a time; fewer than 256, so that sums fit into a
-#: byte.
+#: How many member lists are processed at a time. It is below 256 so that counts fit into a byte.
 _ROWS = 64
 
 
 class PeerView(msgspec.Struct, frozen=True, gc=False):
-    """One peer: its actual state, and how the other peers see it.
+    """The actual state of one peer, and how the other peers see it.
 
-    position: its (first) position on the ring as a share of the circle, 0 <= position < 1.
-    since: tick in which it last started, crashed, began to leave, or left.
-    copies: keys stored, without tombstones.
-    known_by, suspected_by: live other peers that list or suspect it.
-    pace: ticks between two turns (1: normal, 0: paused).
+    Attributes:
+        position: The peer's first position on the ring, as a fraction of the circle in [0, 1).
+        since: The tick in which the peer last started, crashed, began to leave, or left.
+        copies: The number of keys that the peer stores, not counting deleted keys.
+        known_by: The number of other running peers that have this peer in their member list.
+        suspected_by: The number of other running peers that suspect this peer.
+        pace: The number of ticks between two turns: normally 1, and 0 if the peer is paused.
     """
 
     peer: int
@@ -61,11 +62,14 @@ class PeerView(msgspec.Struct, frozen=True, gc=False):
 
 
 class KeyView(msgspec.Struct, frozen=True, gc=False):
-    """One key, its replica set and its copies.
+    """One key, with the peers that should store it and the peers that do.
 
-    replicas: the replica set over the live members, primary first.
-    holders: live peers with the newest version; stale: live peers with an older one.
-    stale_values: what each of `stale` holds, None for a deletion; empty if that is not known.
+    Attributes:
+        replicas: The live members that should store the key, primary first.
+        holders: The running peers that have the newest version.
+        stale: The running peers that have an older version.
+        stale_values: The value that each peer in `stale` has, or None for a deletion. The list is
+            empty if the values are unknown.
     """
 
     key: str
@@ -78,7 +82,11 @@ class KeyView(msgspec.Struct, frozen=True, gc=False):
 
 
 class Repair(msgspec.Struct, frozen=True, gc=False):
-    """A message about `key`, for no client, from a holder to a replica that lacks its version."""
+    """A background message that brings a replica of `key` up to date.
+
+    It goes from a peer that has the newest version to a replica that does not, and is not part of a
+    client operation.
+    """
 
     key: str
     source: int
@@ -86,10 +94,13 @@ class Repair(msgspec.Struct, frozen=True, gc=False):
 
 
 class MessageView(msgspec.Struct, frozen=True, gc=False):
-    """Messages sent in the snapshot's last tick; columns as in `events.MessagesSent`.
+    """The messages sent in the snapshot's last tick, as parallel lists like in `MessagesSent`.
 
-    every: only each `every`-th membership message is listed (1: all); store messages are complete.
-    membership: how many of those listed, the first ones, are membership messages.
+    Attributes:
+        fates: The delivery outcome of each message.
+        every: Only every n-th membership message is listed, where n is this value. All store
+            messages are listed.
+        membership: The number of membership messages in the lists. They come first.
     """
 
     kinds: Sequence[str]
@@ -101,26 +112,31 @@ class MessageView(msgspec.Struct, frozen=True, gc=False):
 
 
 class Snapshot(msgspec.Struct, frozen=True, gc=False):
-    """State after `tick` ticks have been computed (0: before the first one).
+    """The state of a cluster after `tick` ticks. Tick 0 is the initial state.
 
-    ages: a square of bytes, row = observer, column = member: ticks since the observer saw a newer
-    heartbeat of the member (of a paused observer: until its last turn), at most 254, or
-    `NOT_LISTED`. None: too large to send this time.
-    ages_side: its side; N up to `AGES_SIDE` peers.  In larger clusters each cell is a block of
-    ceil(N / ages_side) peers by as many and shows the worst of them: the oldest age, or
-    `NOT_LISTED`. A peer's own entry, and observers that are down, count only if the block has
-    nothing else.
-    keys: in byte order, at most `KEYS_SHOWN` of the `key_count` there are; None on the wire:
-    unchanged since the frame before.
-    faults: the active faults, in the order in which they began.
-    places: by peer all its positions on the ring, if it has several; None: too many to draw.
-    attributes: of users' nodes, by peer: the name and the shortened value of each.
-    looks: of users' nodes, by peer; empty if none has a look, a timer or a list.
-    repairs: those of `keys` that were sent in the last tick and are not lost.
-    unknown: what a snapshot made from a log cannot show.  Without `messages` there are none, nor
-    `faults`; without `ages` there are only 0 for listed and `NOT_LISTED`; without `positions` peers
-    and keys are spaced evenly in order; without `keys` the replicas are the peers that answered,
-    and the holders those that reported success.
+    Attributes:
+        ages: A square matrix of bytes, with a row per observer and a column per member. A cell
+            holds the ticks since the observer last saw a newer heartbeat of the member, at most
+            254, or `NOT_LISTED` (255). For a paused observer, time stops at its last turn. The
+            field is None if the matrix was too large to send this time.
+        ages_side: The side length of `ages`. It is the number of peers N, up to `AGES_SIDE`. In
+            larger clusters, each cell covers ceil(N / ages_side) observers and as many members, and
+            holds their highest value. A peer's own entry and observers that are down count only if
+            the cell covers nothing else.
+        keys: The first `KEYS_SHOWN` of the `key_count` keys, in byte order. In a frame sent to the
+            dashboard, None means that they are the same as in the previous frame.
+        faults: The active faults, in the order in which they began.
+        places: All ring positions of each peer. It is empty if each peer has only one position, and
+            None if there are too many to draw.
+        attributes: For each peer that runs a user's node, its attribute names and shortened values.
+        looks: How to draw each peer that runs a user's node. It is empty if no node has a custom
+            look, a timer or a member list.
+        repairs: The repair messages for `keys` that were sent in the last tick and were not lost.
+        unknown: The parts that are missing because the snapshot was reconstructed from a log. With
+            "messages", there are no messages and no faults. With "ages", a cell is either 0 for
+            listed or `NOT_LISTED`. With "positions", peers and keys are spaced evenly in order.
+            With "keys", the replicas are the peers that answered, and the holders are those that
+            reported success.
     """
 
     tick: int
@@ -147,9 +163,10 @@ def take_snapshot(
     ages: bool,
     key_cache: "KeyViewCache | None" = None,
 ) -> Snapshot:
-    """Return the state of a cluster after `tick` ticks; changes nothing.
+    """Build the `Snapshot` of a cluster after `tick` ticks, without changing the cluster.
 
-    peers: state of each, and since when.
+    `peers` has the state of each peer, and the tick in which that state began. `ages` says whether
+    to include the matrix of heartbeat ages.
     """
     group, cache = host.group, key_cache or KeyViewCache()
     keys = cache.views(host, KEYS_SHOWN)
@@ -198,21 +215,22 @@ def _places(group: MemberLists) -> Sequence[Sequence[float]] | None:
 
 
 def _block(size: int) -> int:
-    """Return how many peers share a row and a column of the ages."""
+    """Return how many peers share a row or column of `Snapshot.ages` in a cluster of `size`."""
     return max(1, -(-size // AGES_SIDE))
 
 
 def _read_lists(
     group: MemberLists, now: int, block: int, with_ages: bool
 ) -> tuple[list[int], list[int], bytes | None]:
-    """Return by member how many other live peers list it and how many suspect it, and the ages in
-    blocks of `block` by `block` peers; see `Snapshot`.
+    """Compute `PeerView.known_by` and `suspected_by` for every peer, and `Snapshot.ages`.
+
+    Each cell of the ages covers `block` by `block` peers. The ages are None unless `with_ages`.
     """
     known_by, suspected_by = np.zeros(group.size, np.int64), np.zeros(group.size, np.int64)
     down, rows, squares = group.state == DOWN, block * max(1, _ROWS // block), []
     behind = now - group.last_turn
     behind[down] = 0
-    latest = max(now, 0)  # stands for entries that must not be the oldest of a block
+    latest = max(now, 0)  # A filler for entries that must not be the oldest in their block.
     # A few rows at a time stay in the processor's cache, and their sums fit into a byte.
     for first in range(0, group.size, rows):
         some = slice(first, first + rows)
@@ -230,7 +248,10 @@ def _read_lists(
 
 
 def _by_own_clock(last_seen: Matrix, behind: Matrix) -> Matrix:
-    """Return a copy of these rows, in which the time of paused observers has stood still."""
+    """Return a copy of `last_seen` in which entries do not age while their observer is paused.
+
+    `behind` is the number of ticks since each observer's last turn.
+    """
     seen = last_seen.copy()
     (late,) = (behind > 0).nonzero()
     if len(late):
@@ -245,7 +266,10 @@ def _column_sums(cells: NDArray[np.bool_]) -> NDArray[np.uint8]:
 
 
 def _oldest(seen: Matrix, down: NDArray[np.bool_], latest: int, block: int) -> Matrix:
-    """Return the least of each block; observers that are `down` count only if it has no other."""
+    """Return the minimum of each `block` by `block` square of `seen`, which is modified in place.
+
+    Rows of observers that are `down` are ignored. A square with no other rows becomes `ABSENT`.
+    """
     seen[down] = latest
     folded = _fold(seen, block, np.minimum)
     folded[_fold(down, block, np.logical_and)] = ABSENT
@@ -253,14 +277,14 @@ def _oldest(seen: Matrix, down: NDArray[np.bool_], latest: int, block: int) -> M
 
 
 def _ages(seen: Matrix, now: int) -> bytes:
-    age = np.subtract(now, seen, dtype=seen.dtype)  # that type holds any tick of the run
-    np.minimum(np.maximum(age, 0, out=age), NOT_LISTED - 1, out=age)  # `clip` takes longer
+    age = np.subtract(now, seen, dtype=seen.dtype)  # This type can hold any tick of the run.
+    np.minimum(np.maximum(age, 0, out=age), NOT_LISTED - 1, out=age)  # `clip` is slower.
     age[seen < 0] = NOT_LISTED
     return age.astype(np.uint8).tobytes()
 
 
 def _fold(cells: Matrix, block: int, by: np.ufunc) -> Matrix:
-    """Return one row for every `block` rows."""
+    """Combine each group of `block` consecutive rows into one row, using the function `by`."""
     if block == 1:
         return cells
     folded = cells[::block].copy()
@@ -305,23 +329,25 @@ def _messages(one: MessageColumns, other: MessageColumns) -> MessageView:
 
 
 class KeyViewCache:
-    """The keys of one cluster; from one call to the next, only those that changed are built anew.
+    """Builds the `KeyView` objects of one cluster, and rebuilds only those that have changed.
 
-    newest: the copy of each key that exists; held: by peer, its copies that have a value.
+    Attributes:
+        newest: The newest copy of each key that exists, that is, of each key that is not deleted.
+        held: The number of copies that each peer stores, not counting tombstones.
     """
 
     def __init__(self) -> None:
         self.newest: dict[str, Copy] = {}
         self.held: Counter[int] = Counter()
-        self._seen: dict[int, dict[str, Copy]] = {}  # by peer
+        self._seen: dict[int, dict[str, Copy]] = {}  # Each peer's copies at the last call.
         self._holders: dict[str, dict[int, Copy]] = defaultdict(dict)
         self._views: dict[str, KeyView] = {}
-        self._keys: list[str] | None = None  # those of `newest` in order; None: to be sorted
+        self._keys: list[str] | None = None  # The sorted keys of `newest`, or None if outdated.
         self._members: list[int] = []
         self._ring: Ring | None = None
 
     def views(self, host: Host[Any], most: int | None = None) -> list[KeyView]:
-        """Return the first `most` keys that exist, in byte order."""
+        """Return views of the existing keys in byte order, limited to `most` if that is given."""
         group = host.group
         for key in self._changed(host.nodes):
             self._views.pop(key, None)
@@ -345,7 +371,7 @@ class KeyViewCache:
         return [known(key) or self._view(key, ring, positions, by_value) for key in keys]
 
     def _changed(self, nodes: Sequence[HostedNode]) -> list[str]:
-        """Take in the copies of all peers; return the keys of those that are new or gone."""
+        """Update the cached copies from `nodes`, and return the keys whose copies have changed."""
         changed: dict[str, None] = {}
         for peer, node in enumerate(nodes, start=1):
             before, copies = self._seen.get(peer, {}), node.copies

@@ -1,6 +1,7 @@
-"""Strikes: when a fault that waits for a message, or for a look at a clock, first has an effect.
+"""Report when a fault first takes effect, or "strikes".
 
-Until then the run is the same as without that fault, so the fault can excuse nothing.
+Some faults do nothing until a matching message is sent or a peer reads its clock. Until then the
+run is the same as without the fault, so the fault cannot justify a violation.
 """
 
 from collections.abc import Callable
@@ -13,9 +14,13 @@ from ringscope.faults.fault import LastingFault
 
 
 class Strikes:
-    """Emits a `FaultStruck` for each fault that `may_miss`, in the tick of its first effect.
+    """Emits one `FaultStruck` event for a fault, in the tick in which it first takes effect.
 
-    awaited: the active faults of messages of any kind that have met none yet.
+    This applies to faults that might never take effect (see `LastingFault.may_miss`).
+
+    Attributes:
+        awaited: Maps each active network fault that has not affected a message yet to a test for
+            whether it does. Faults that target one kind of message are not included.
     """
 
     def __init__(self, network: EmulNet, emit: Callable[[AnyEvent], None]) -> None:
@@ -24,19 +29,23 @@ class Strikes:
         self._struck: set[LastingFault] = set()
 
     def expect(self, fault: LastingFault, key: int, effect: Effect, peers: Column) -> None:
-        """Look out for the first message that `fault` meets; `key`: of its random stream."""
-        if not (effect.kind or fault in self._struck):  # the network reports those of one kind
+        """Start watching for the first message that `fault` affects.
+
+        `key` is the key of the fault's random stream.
+        """
+        # The network itself records the hits of faults that target one kind of message.
+        if not (effect.kind or fault in self._struck):
             self.awaited[fault] = self._network.message_test(key, effect, peers)
 
     def report(self, now: int, fault: LastingFault) -> None:
-        """Record that `fault` has had an effect."""
+        """Emit `FaultStruck` if this is the first time that `fault` has taken effect."""
         if fault not in self._struck:
             self._struck.add(fault)
             self.awaited.pop(fault, None)
             self._emit(FaultStruck(now, fault))
 
     def report_messages(self, now: int) -> None:
-        """Record which faults the messages of this tick have met."""
+        """Report each fault that affected a message for the first time in tick `now`."""
         for of_layer in self._network.hits.values():
             for hits in of_layer.values():
                 for hit in hits:

@@ -1,6 +1,8 @@
-"""Hosts: all that a cluster knows of its peers.  `host` has the interface.
+"""Hosts run the code of the peers on behalf of a `Cluster`.
 
-Another kind of peer is a subclass of `Host`, and a line in `_HOSTS`.
+Start reading with `host`, which defines the interface `Host`. `store_host` runs the built-in store,
+`node_host` a user's Python node, `cpp_host` a C++ solution, and `program_host` a socket program. To
+add a kind of peer, write a subclass of `Host` and add it to `_HOSTS`.
 """
 
 from collections.abc import Callable, Mapping
@@ -21,24 +23,24 @@ def _store_host(scenario: Scenario) -> type:
 
 
 def _node_host(scenario: Scenario) -> type:
-    from ringscope.simulation.hosts.node_host import NodeHost  # only Python nodes need it
+    from ringscope.simulation.hosts.node_host import NodeHost  # Only Python nodes need this.
 
     return NodeHost
 
 
 def _cpp_host(scenario: Scenario) -> type:
-    from ringscope.simulation.hosts.cpp_host import CppHost, CppStoreHost  # only C++ needs them
+    from ringscope.simulation.hosts.cpp_host import CppHost, CppStoreHost  # Only C++ needs these.
 
     return CppHost if scenario.membership == "NODE" else CppStoreHost
 
 
 def _program_host(scenario: Scenario) -> type:
-    from ringscope.simulation.hosts.program_host import ProgramHost  # only programs need it
+    from ringscope.simulation.hosts.program_host import ProgramHost  # Only programs need this.
 
     return ProgramHost
 
 
-#: By kind of peer, what returns its host's class for a scenario.
+#: Maps each kind of peer to a function that returns the host class for a scenario.
 _HOSTS: Mapping[PeerKind, Callable[[Scenario], type]] = {
     "store": _store_host,
     "Python": _node_host,
@@ -48,8 +50,9 @@ _HOSTS: Mapping[PeerKind, Callable[[Scenario], type]] = {
 
 
 def host_class(scenario: Scenario) -> type[Any]:
-    """Return the subclass of `Host` for the peers of a run.
+    """Return the subclass of `Host` that can run the peers of `scenario`.
 
-    It is called with the scenario, the seed and `Ports`, and has no peers until `Host.grow`.
+    Its constructor takes the scenario, the seed and `Ports`. A new host has no peers until
+    `Host.grow` is called.
     """
     return _HOSTS[scenario.capabilities.kind](scenario)

@@ -1,4 +1,4 @@
-"""What the course's driver does differently, for the peers that are written for it."""
+"""A base class for hosts that must imitate the course's driver and network."""
 
 from abc import abstractmethod
 from bisect import bisect_left
@@ -24,11 +24,12 @@ from ringscope.simulation.member_lists import MemberLists, TickResults
 class CourseHost(Host[NodeT]):
     """A host whose peers run their own membership protocol on a `CourseNet`.
 
-    The course's driver crashes a peer after its turn, and the points of a student's program can
-    depend on that last heartbeat.  So the crashes of the course's schedule are deferred.
+    The course's driver crashes a peer only after its turn, and a student's points can depend on
+    that last heartbeat. So in a scenario with the course's schedule, crashes are postponed to the
+    end of the tick.
 
-    The course's network keeps a message until its target fetches it, and a peer first does that in
-    the tick after its start.  So a greeting to all addresses reaches those that start later, too.
+    The course's network keeps a message until the receiver fetches it, which a peer first does in
+    the tick after it starts. So a message to all addresses also reaches peers that start later.
     """
 
     def __init__(self, scenario: Scenario, group: MemberLists) -> None:
@@ -40,14 +41,14 @@ class CourseHost(Host[NodeT]):
 
     @staticmethod
     def new_network(scenario: Scenario) -> CourseNet:
-        """See `Host.new_network`."""
+        """Create a network that behaves like the course's own."""
         return CourseNet(scenario.peers)
 
     @abstractmethod
     def membership_turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[Envelope[Any]]:
-        """Give each peer of `inboxes` its membership turn, and return what they sent in that layer.
+        """Give each peer in `inboxes` its membership turn, and return the membership messages sent.
 
-        They may post store messages, too.
+        The peers may also send store messages, which go directly to the network.
         """
 
     @abstractmethod
@@ -55,11 +56,11 @@ class CourseHost(Host[NodeT]):
         """Report an event."""
 
     def before_fault(self, fault: Fault | None) -> None:
-        """See `Host.before_fault`."""
+        """Record whether `fault` is a crash that must be postponed to the end of the tick."""
         self._defers_crashes = self._has_course_schedule and isinstance(fault, Crash)
 
     def defer_crash(self, peer: int, group_failure: bool) -> bool:
-        """See `Host.defer_crash`."""
+        """Postpone a crash fault if the run uses the course's schedule, and return True if so."""
         if self._defers_crashes:
             self.doomed[peer] = group_failure
         return self._defers_crashes
@@ -67,7 +68,7 @@ class CourseHost(Host[NodeT]):
     def own_membership_turns(
         self, now: int, network: CourseNet, resting: PeerMask | None, trace: bool
     ) -> TickResults:
-        """See `Host.own_membership_turns`."""
+        """Deliver this tick's membership messages, run the peers' turns, and send their output."""
         is_up = self.group.state != DOWN
         arrival, arriving = network.deliver_gossip(now, self._not_fetching(now, resting))
         if trace and arrival:
@@ -84,7 +85,10 @@ class CourseHost(Host[NodeT]):
         return TickResults([[queue.sent, received, queue.lost]], {})
 
     def _not_fetching(self, now: int, resting: PeerMask | None) -> PeerMask | None:
-        """Return the peers whose messages wait: those that rest, or have yet to start."""
+        """Return a mask of the peers whose messages must stay in the network, or None for no peers.
+
+        These peers either skip this tick or did not start before it.
+        """
         if not self._start_ticks or now > self._start_ticks[-1]:
             return resting
         mask = np.zeros(len(self.group.state), np.bool_) if resting is None else resting.copy()

@@ -1,8 +1,15 @@
-"""The host of a student's C++: calls its functions in the order of the course's `Application`.
+"""Run a student's C++ solution, calling its functions in the order of the course's `Application`.
 
-That order is, in each tick: all peers receive MP1's messages; from the last peer to the first,
-`nodeStart` or `nodeLoop`; `updateRing`; all receive MP2's messages; from the last to the first,
-`checkMessages`; then the clients.  An inbox is received from its end; see `as_fetched`.
+MP1 is the course's membership assignment, and MP2 is its key-value store. In each tick:
+
+1. All peers receive their MP1 messages.
+2. `nodeStart` or `nodeLoop` is called on each peer, from the last peer to the first.
+3. `updateRing` is called on each peer.
+4. All peers receive their MP2 messages.
+5. `checkMessages` is called on each peer, from the last peer to the first.
+6. The client operations of this tick start.
+
+Each inbox is received in reverse order (see `CourseNet.as_fetched`).
 """
 
 from array import array
@@ -33,11 +40,15 @@ from ringscope.simulation.member_lists import MemberLists
 
 
 class CppCall(NamedTuple):
-    """A call of the student's function `name`, or its part that `handled` one message.
+    """One call of the student's function `name`, or the part of a call that handled one message.
 
-    transaction: the client operation that it was for; 0: none.
-    records: what the driver reported of it; sent, events: what came of these.
-    place: of the message in the inbox, in the order of receiving; -1: none.
+    Attributes:
+        transaction: The number of the client operation that the call belongs to, or 0 for none.
+        handled: The message that was handled, if any.
+        records: The raw records that the C++ driver reported for the call.
+        sent: The messages that the call sent.
+        events: The events that the call caused.
+        place: The index of `handled` in the order of receiving, or -1 if there is no message.
     """
 
     tick: int
@@ -52,13 +63,15 @@ class CppCall(NamedTuple):
 
 
 class CppHost(CourseHost[CppPeer]):
-    """Runs all peers in one process of the solution's program, and is their `CppEnvironment`.
+    """Runs all peers of a C++ solution in one child process. Implements `CppEnvironment`.
 
-    launch: how that process is started; it may be replaced before the first tick.
-    conf: what the student's `Params` reads.
-    watcher: gets each call in the ticks `watched`, for explanations and checks.
-    tells_variables: these calls also have the records `VARIABLES` and `RING`.
-    splits_mp1: each message of MP1 is a call of its own there, also one without effect.
+    Attributes:
+        launch: The options for starting the process. They can be replaced before the first tick.
+        conf: The configuration text that the student's `Params` class reads.
+        watched: The ticks in which `watcher` is called.
+        watcher: Called with each `CppCall` of those ticks, for explanations and checks.
+        tells_variables: Whether watched calls also include the records `VARIABLES` and `RING`.
+        splits_mp1: Whether each MP1 message gets its own watched call, even if it has no effect.
     """
 
     follows_rings = False
@@ -84,11 +97,11 @@ class CppHost(CourseHost[CppPeer]):
         self._lossy = range(first, end if scenario.drop_messages else 0)
         self._process: Process | None = None
         self._is_closed, self._has_fine_clock = False, scenario.rules >= FINE_CLOCK
-        self._crashes: list[wire.Call] = []  # of peers that the program still takes for running
+        self._crashes: list[wire.Call] = []  # Crashes that have not been sent to the process yet.
         self._gossip: list[Envelope[Any]] = []
         self._scale = limit_scale(code, scenario)
         self._watch, self._failures = RunawayWatch(code, self._scale), Failures(bool(self._scale))
-        self._events: list[AnyEvent] | None = None  # of the current call, if it is watched
+        self._events: list[AnyEvent] | None = None  # The current call's events, if it is watched.
         if code.operations:
             actions = (*course_driver.course_timeline(scenario, seed), *scenario.timeline)
             code.prepare([one.key for one in actions if isinstance(one, ClientOperation)])
@@ -100,13 +113,13 @@ class CppHost(CourseHost[CppPeer]):
         return CppPeer(self, peer)
 
     def stop(self, now: int, peer: int) -> None:
-        """Stop a peer.  Its objects stay, since messages under way may point into them."""
+        """Stop a peer. Its C++ objects are kept, because messages in flight may point into them."""
         super().stop(now, peer)
         self._crashes.append((wire.CRASH, peer, now, ()))
         self.requests = [one for one in self.requests if one[0][1] != peer]
 
     def close(self) -> None:
-        """End the process."""
+        """Stop the child process that runs the peers."""
         self._is_closed = True
         if self._process is not None:
             self._process.close()
@@ -114,7 +127,10 @@ class CppHost(CourseHost[CppPeer]):
     # --- turns ----------------------------------------------------------------------------------
 
     def membership_turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[Envelope[Any]]:
-        """Run MP1 and `updateRing` on the peers of `inboxes`; return MP1's messages."""
+        """Run the membership code of each peer in `inboxes`, and return the messages that it sent.
+
+        Once the store has started, this also calls `updateRing`.
+        """
         nodes, clock = self.nodes, self.clock
         calls, self._crashes = self._crashes, []
         loops: list[wire.Call] = []
@@ -141,12 +157,12 @@ class CppHost(CourseHost[CppPeer]):
         return wire.CONSTRUCT, peer, self.clock(peer), [b""] if node.keeps_keys else []
 
     def start(self, now: int, peer: int, keep: bool) -> int:
-        """Start a peer; the store gives it a turn in each tick."""
+        """Start a peer, and return the tick of its first store turn."""
         super().start(now, peer, keep)
         return max(now, self._store_from)
 
     def turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[tuple[int, int]]:
-        """Run `checkMessages` on the peers of `inboxes`, then the clients of this tick."""
+        """Call `checkMessages` on each peer in `inboxes`, then start waiting client operations."""
         calls: list[wire.Call] = []
         loops: list[wire.Call] = []
         for peer, inbox in inboxes.items():
@@ -160,13 +176,13 @@ class CppHost(CourseHost[CppPeer]):
             if call[1] in inboxes:
                 operations[len(calls)] = transaction
                 calls.append(call)
-            else:  # its coordinator is slow
+            else:  # The coordinator has no turn in this tick.
                 self.requests.append((call, transaction))
         self._make(now, calls, inboxes, operations)
         return [(peer, max(now + 1, self._store_from)) for peer in inboxes]
 
     def end_tick(self, now: int) -> Sequence[int]:
-        """Let clients time out; return the peers whose code has crashed."""
+        """Time out overdue client operations, and return the peers whose code has crashed."""
         if self.clients.recent:
             self.clients.expire(now)
         if self.reports_prints:
@@ -179,9 +195,10 @@ class CppHost(CourseHost[CppPeer]):
         return [peer for peer in failed if self.group.state[peer - 1] != DOWN]
 
     def replicas_by(self, now: int, key: str, choose: Callable[[], int]) -> Sequence[int] | None:
-        """Return what `findNodes` of a random member says, as the course's driver asks it.
+        """Return the replicas of `key` according to `findNodes` on a random member.
 
-        So a solution that is slow to remove a peer loses more replicas, as it does there.
+        The course's driver does the same, so a solution that is slow to remove a peer loses more
+        replicas. Returns None unless the scenario has a `CRUD_TEST` and the solution has a store.
         """
         if not (self._asks_replicas and self.code.operations):
             return None
@@ -191,9 +208,10 @@ class CppHost(CourseHost[CppPeer]):
         return next((record[1] for record in records if record[0] == wire.ANSWER), [])
 
     def variables(self, now: int, peer: int) -> PeerVariables | None:
-        """Return the variables of a peer; None if it does not run, or the process has ended.
+        """Return the C++ variables of `peer`, or None if it is down or the process has ended.
 
-        The look uses the heap, so a cluster that is looked at must serve nothing else.
+        Reading them allocates memory in the process, which could change the rest of the run. So do
+        not use the cluster for anything else afterwards.
         """
         is_there = peer <= len(self.nodes) and not self.nodes[peer - 1].is_new
         if self._process is None or self._is_closed or not is_there:
@@ -211,17 +229,23 @@ class CppHost(CourseHost[CppPeer]):
         inboxes: Mapping[int, Inbox],
         operations: Mapping[int, int] | None = None,
     ) -> list[wire.Record]:
-        """Have `calls` made, and report their effects; operations: by number of the call."""
+        """Execute `calls` in the C++ process, and turn its records into messages and events.
+
+        `operations` maps the index of a call to the transaction number of the client operation that
+        it starts. Returns the records.
+        """
         is_watched, code, nodes = now in self.watched, self.code, self.nodes
         records = self._exchange(now, calls, is_watched)
         if self._scale and (stop := self._watch.find_stop(now, calls, inboxes, records)):
-            # What the last calls did is incomplete, but a crash among them may explain the stop.
+            # The records of the last calls are incomplete, but a crash among them may explain why
+            # the process was stopped.
             records = [one for one in records if one[0] in (wire.CALL, wire.CRASHED)]
         else:
             stop = None
         recent, posts = self.clients.recent, (self._gossip.append, self._post)
         watched: list[CppCall] = []
-        step, peer, transaction, handled = 0, 0, 0, None  # of the current call
+        # These variables describe the call that the following records belong to.
+        step, peer, transaction, handled = 0, 0, 0, None
         for record in records:
             if record[0] == wire.SENT:
                 _, target, channel, payload, stack = record
@@ -238,7 +262,8 @@ class CppHost(CourseHost[CppPeer]):
                 transaction = handled[2].transaction if handled else 0
                 if operations and not handled:
                     transaction = operations.get(number, 0)
-                if transaction not in recent:  # else an endless exchange would belong to it
+                # Otherwise an endless exchange of messages would belong to the operation forever.
+                if transaction not in recent:
                     transaction = 0
                 if is_watched:
                     self._events, name = [], wire.FUNCTIONS[step]
@@ -282,7 +307,7 @@ class CppHost(CourseHost[CppPeer]):
             return self._process.exchange(now, len(self.nodes), options, calls, self._scale)
         except ProcessEndedError as error:
             self._process.close()
-            self._process = None  # a peer that starts later gets a new one
+            self._process = None  # A peer that starts later gets a new process.
             text = f"the process of all peers {error}"
             for peer in self.running_peers():
                 self.on_error(NodeFailed(now, peer, self.code.name, 0, "the program", "", text))
@@ -300,34 +325,35 @@ class CppHost(CourseHost[CppPeer]):
             self._events.append(event)
 
     def take_members(self, now: int, peer: int, members: Iterable[int], has_joined: bool) -> None:
-        """Take over the member list of a peer."""
+        """Record the current member list of `peer`, and emit events for its changes."""
         for event in cast(LoggedLists, self.group).take_listed(now, peer, members, has_joined):
             self.emit(event)
 
     def on_error(self, error: NodeFailed) -> None:
-        """Report a crash; its peer stops at the end of the tick."""
+        """Report that a peer's code has crashed. The peer stops at the end of the tick."""
         self.code.has_run_away |= error.is_endless
         if error.peer not in self._failures.peers:
             self._failures.add(error, self.emit, error.is_endless)
 
 
 class CppStoreHost(CppHost):
-    """Runs only a solution's MP2: a built-in protocol fills `memberList`, as the staff's MP1 does.
+    """Runs only the store (MP2) of a C++ solution, on top of a built-in membership protocol.
 
-    On the usual network, what `updateRing` sends arrives in the next tick.
+    The protocol fills `memberList`, as the course staff's MP1 solution would. This host uses the
+    normal network, so messages sent by `updateRing` arrive in the next tick.
     """
 
     lists, _options = MemberLists, wire.WITHOUT_MP1
     new_network = staticmethod(Host.new_network)  # type: ignore[assignment]
 
     def own_membership_turns(self, *_: Any) -> None:  # type: ignore[override]
-        """They have none."""
+        """Return None, so that the cluster runs the built-in membership protocol."""
 
     def take_members(self, now: int, peer: int, members: Iterable[int], has_joined: bool) -> None:
-        """The lists do not follow what the store logs."""
+        """Do nothing, because the built-in protocol maintains the member lists."""
 
     def turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[tuple[int, int]]:
-        """Give each peer its members, run `updateRing`, and then the store's turns."""
+        """Pass each peer its member list, call `updateRing`, and then run the store turns."""
         calls, self._crashes = self._crashes, []
         for peer in inboxes:
             node, time, ring = self.nodes[peer - 1], self.clock(peer), self.group.ring(peer - 1)
@@ -342,7 +368,7 @@ class CppStoreHost(CppHost):
 
 
 def _course_conf(scenario: Scenario) -> str:
-    """Return the settings of a scenario as the course's `Params` reads them."""
+    """Return the scenario's settings in the text format that the course's `Params` class reads."""
     if scenario.capabilities.has_clients:
         return f"MAX_NNB: {scenario.peers}\nCRUD_TEST: {scenario.crud_test or 'CREATE'}\n"
     return (

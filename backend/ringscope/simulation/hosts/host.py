@@ -1,10 +1,19 @@
-"""`Host`, the interface between a cluster and whatever its peers run.
+"""The interface between a `Cluster` and the code that its peers run.
 
-The cluster decides when peers start, stop and take turns, and what the network delivers.  The host
-runs their code, and reports its effects only through `Ports`.  One host serves the whole run and
-gets all turns of a tick in one call, so its peers may live in another process.
+There is one `Host` subclass for each kind of peer: the built-in store, Python nodes, C++ solutions
+and socket programs. The cluster decides when peers start, stop and take turns, and which messages
+the network delivers. The host runs the peers' code, which reaches the outside only through `Ports`.
 
-Peers are numbered from 1.  A host keeps no reference to the scenario, which checkpoints leave out.
+In each tick the cluster applies the actions that are due, and then calls `own_membership_turns`,
+`turns` (if any peer needs a turn) and `end_tick`. One call covers all peers, so a host whose peers
+run in another process does not need a round trip for each of them.
+
+Conventions:
+
+- Peers are numbered from 1, and `now` is the current tick.
+- A *wake-up tick* is the next tick in which a peer needs a turn even if no message arrives. `NEVER`
+  means that it needs none.
+- A host must not keep a reference to the scenario, because checkpoints do not include it.
 """
 
 from abc import ABC, abstractmethod
@@ -36,11 +45,15 @@ Inbox: TypeAlias = Sequence[Envelope[Any]]
 
 
 class Ports(NamedTuple):
-    """What peers can do outside their host.
+    """The callbacks and data through which peers interact with the simulation.
 
-    post: sends a message; emit: reports an event; clock: returns the time on a peer's clock.
-    resting: returns the peers that a fault keeps from taking their turn in a tick.
-    crash_points: by peer, what decides whether it crashes at a send; the content changes.
+    Attributes:
+        post: Sends a message.
+        emit: Reports an event.
+        clock: Takes a peer and returns its local time, which a fault may have shifted.
+        resting: Takes a tick and returns the peers that skip it because they are paused or slowed.
+        crash_points: Maps a peer to a callback that decides whether it crashes at a send. The
+            cluster updates this mapping in place, so do not copy it.
     """
 
     post: Callable[[Envelope[Any]], None]
@@ -51,47 +64,53 @@ class Ports(NamedTuple):
 
 
 class HostedNode(Protocol):
-    """One peer from a start to the next stop.  Only its host calls the methods."""
+    """The state of one peer between a start and the next stop. A restart creates a new node.
+
+    The cluster reads the properties, but changes a node only through its host.
+    """
 
     @property
     def copies(self) -> dict[str, Copy]:
-        """What it stores, by key."""
+        """The copies that the peer stores, by key."""
 
     @property
     def disk(self) -> dict[str, Any]:
-        """What survives a crash."""
+        """The data that survives a crash."""
 
     @property
     def is_idle(self) -> bool:
-        """Whether it could stop without leaving work undone."""
+        """Whether the peer has no unfinished work and could stop now."""
 
     @property
     def may_say_goodbye(self) -> bool:
-        """Whether, while it leaves, the other members may remove it."""
+        """Whether a leaving peer is ready to announce that the others should remove it."""
 
     def state_for_hash(self) -> object:
-        """Return the state that `state_hash` covers."""
+        """Return the state to include in `state_hash`."""
 
     def restore_from_disk(self, now: int, disk: dict[str, Any], /) -> None:
-        """Take back the disk of its last crash."""
+        """Load the `disk` that was saved when the peer last crashed."""
 
     def start_operation(
         self, now: int, request: QueryRequest, shown: str | None, ring: Ring, quorum: int
     ) -> int:
-        """Coordinate a client operation; return the tick of the next turn that it needs."""
+        """Start coordinating a client operation, and return the tick of the next turn needed."""
 
     def leave(self, now: int, deadline: int) -> None:
-        """Begin to leave."""
+        """Start leaving the group, and try to finish by tick `deadline`."""
 
     def abort_pending(self, now: int) -> None:
-        """Report the operations that it coordinates as `lost`."""
+        """End all operations that this peer is coordinating with the outcome `lost`."""
 
 
 class LocalNode(HostedNode, Protocol):
-    """A peer that lives in this process, and takes its turns on its own."""
+    """A node that runs in this process, so that its host can call it directly."""
 
     def turn(self, now: int, inbox: Inbox, ring: Ring | None) -> int:
-        """Take a turn; return the tick of the next one that it needs even without a message."""
+        """Handle the messages in `inbox` and any due timers.
+
+        Returns the next tick in which the peer needs a turn even if no message arrives.
+        """
 
 
 NodeT = TypeVar("NodeT", bound=HostedNode)
@@ -99,19 +118,28 @@ LocalNodeT = TypeVar("LocalNodeT", bound=LocalNode)
 
 
 class Host(ABC, Generic[NodeT]):
-    """Runs the peers of one run.  A subclass makes their nodes, and overrides what differs.
+    """Base class for running the peers of one run.
 
-    group: their member lists.
-    nodes: by peer, at its number - 1; a peer that is down has a blank one.
-    disks: by peer, what it had on disk when it crashed.
-    doomed: the peers that crash when this tick ends; see `defer_crash`.
-    answering: the peers that are down, but whose machines still take turns for their messages.
-    interruptions: by peer that `end_tick` is going to name, where it has crashed in its turn.
-    follows_rings: whether a peer needs a turn when its ring changes.
-    is_watched: whether to report what only people look at; no violation depends on that.
-    reports_prints: whether what peers print becomes events, too, which only the page needs.
-    reports_replies: whether the messages of operations become events, to draw who has answered.
-    ends_with_run: whether the last tick ends any process of the peers; else `close` does.
+    Subclasses must implement `_new_node` and `turns`. All other methods have defaults.
+
+    Attributes:
+        group: The member lists of all peers. Its methods index peers from 0.
+        nodes: The node of each peer, at index ``peer - 1``. A peer that is down has an empty node.
+        disks: Maps each crashed peer to the disk that it had when it crashed.
+        doomed: Maps each peer that will crash at the end of this tick to its `group_failure` flag.
+            See `defer_crash`.
+        answering: Peers whose program has exited while their machine is still up. They count as
+            down, but still get turns so that the simulated OS can close or refuse connections.
+        interruptions: Maps each peer that crashed in the middle of its turn to the point at which
+            it did. `end_tick` must also return these peers.
+        follows_rings: Whether a peer needs a turn whenever its ring changes.
+        is_watched: Whether to emit events that are only for display. No violation may depend on
+            those events.
+        reports_prints: Whether to turn the peers' printed output into events, for the dashboard.
+        reports_replies: Whether to emit events for the messages of client operations, so that the
+            dashboard can show which peers have answered.
+        ends_with_run: Whether the C++ process is stopped after the last tick. If False, it keeps
+            running until `close`, so that its variables can be inspected. Other hosts ignore this.
     """
 
     follows_rings = is_watched = True
@@ -128,28 +156,37 @@ class Host(ABC, Generic[NodeT]):
 
     @staticmethod
     def new_network(scenario: Scenario) -> EmulNet:
-        """Return the network for its peers, which the cluster connects them to."""
+        """Create the kind of network that this host's peers need."""
         kinds = PROTOCOLS[scenario.membership].kinds
         return EmulNet(scenario.peers, [kind.name for kind in kinds])
 
     @classmethod
     def new_lean_network(cls, scenario: Scenario) -> EmulNet:
-        """Return the fastest network that gives the same events, except those of messages."""
+        """Create a network that may be faster, because it does not have to emit message events.
+
+        All other events must be the same as with `new_network`.
+        """
         return cls.new_network(scenario)
 
     @abstractmethod
     def _new_node(self, now: int, peer: int, had_disk: bool = False) -> NodeT:
-        """Return a blank node for `peer`; had_disk: its disk was not empty when it crashed."""
+        """Create an empty node for `peer`.
 
-    # --- peers come and go ----------------------------------------------------------------------
+        `had_disk` is True if the peer crashed with data on its disk, even if that is now discarded.
+        """
+
+    # --- starting and stopping peers ------------------------------------------------------------
 
     def grow(self, now: int, size: int) -> None:
-        """Make room for peers up to number `size`; the new ones are down."""
+        """Add peers until there are `size` of them. The new peers are down."""
         for peer in range(len(self.nodes) + 1, size + 1):
             self.nodes.append(self._new_node(now, peer))
 
     def start(self, now: int, peer: int, keep: bool) -> int:
-        """Start a peer, with its disk if `keep`; return the tick in which it needs a turn."""
+        """Start `peer` with a new node, and return the first tick in which it needs a turn.
+
+        The disk from its last crash is restored if `keep` is True, and discarded otherwise.
+        """
         disk = self.disks.pop(peer, {})
         node = self.nodes[peer - 1] = self._new_node(now, peer, bool(disk))
         if keep:
@@ -157,45 +194,60 @@ class Host(ABC, Generic[NodeT]):
         return NEVER
 
     def leave(self, now: int, peer: int, deadline: int) -> None:
-        """Let a peer begin to leave; it stops when it is idle, or soon after `deadline`."""
+        """Make `peer` start leaving the group.
+
+        The cluster stops the peer once it has announced that it leaves, and is either idle or past
+        tick `deadline`.
+        """
         self.nodes[peer - 1].leave(now, deadline)
 
     def before_fault(self, fault: Fault | None) -> None:
-        """Learn which fault the cluster applies now; None: it has been applied."""
+        """Called with a fault just before the cluster applies it, and with None just after.
+
+        This lets `stop` and `defer_crash` find out which fault caused the call.
+        """
 
     def defer_crash(self, peer: int, group_failure: bool) -> bool:
-        """Return whether a peer that is to crash first takes its turn, and if so list it among
-        the `doomed`, with its `group_failure`.
+        """Return True to postpone the crash of `peer` until the end of this tick.
+
+        The course's driver lets a peer take one last turn before it crashes. A subclass that
+        returns True must also store `group_failure` for the peer in `doomed`.
         """
         return False
 
     def save_disk(self, peer: int) -> None:
-        """Keep the disk of a peer that is about to crash."""
+        """Save the disk of `peer` in `disks`. Called just before the peer crashes."""
         self.disks[peer] = self.nodes[peer - 1].disk
 
     def stop(self, now: int, peer: int) -> None:
-        """Stop a peer, which loses its memory."""
+        """Stop `peer`, abort its pending operations, and discard its memory."""
         self.nodes[peer - 1].abort_pending(now)
         self.nodes[peer - 1] = self._new_node(now, peer)
 
     def forget(self, now: int, peer: int) -> str | None:
-        """Go on without a crashed peer; return why that cannot be done, else None."""
+        """Remove a crashed peer from the roster, so that the others stop waiting for it.
+
+        Returns None on success, or an error message for the user.
+        """
         return f"Only the built-in store can forget a peer, not {self.capabilities.name}."
 
     def is_only_peer(self, peer: int) -> bool:
-        """Return whether all other peers are known to be gone for good."""
+        """Return whether all other peers have permanently left or have been forgotten."""
         return False
 
     def roster_watchers(self) -> Sequence[int]:
-        """Return the peers that need a turn when a peer has been struck off the roster."""
+        """Return the peers to wake up after a peer has been removed from the roster."""
         return ()
 
     def was_alone(self, peer: int, keep: bool) -> bool:
-        """Return whether a peer that starts, with its disk if `keep`, was the only member."""
+        """Return whether a restarting peer was the only member when it stopped.
+
+        If so, it starts a new group instead of trying to join one. `keep` is as in `start`.
+        """
         return self.group.was_alone(peer - 1)
 
     def knows_group(self, peer: int) -> bool:
-        """Return whether a peer has found the group, so that its member list is worth saving."""
+        """Return whether `peer` has made contact with the group. Only then is its list saved."""
         return self.group.has_met_others(peer - 1)
 
     def running_peers(self) -> list[int]:
@@ -205,101 +257,124 @@ class Host(ABC, Generic[NodeT]):
     # --- clients and turns ----------------------------------------------------------------------
 
     def admit_clients(self, started_at: Mapping[int, int]) -> None:
-        """Prepare for the first operation; started_at: by live member, the tick of its start."""
+        """Called once, just before the first client operation.
+
+        `started_at` maps each live member to the tick in which it started.
+        """
 
     def start_operation(
         self, now: int, coordinator: int, request: QueryRequest, shown: str | None, quorum: int
     ) -> int:
-        """Hand an operation to a member; return the tick of the next turn that it needs.
+        """Start a client operation on the peer `coordinator`.
 
-        shown: the value in its log line.
+        `shown` is the value to write in the operation's log line. Returns the next tick in which
+        the coordinator needs a turn.
         """
         ring = self.group.ring(coordinator - 1)
         assert ring is not None, "a member always has a ring"
         return self.nodes[coordinator - 1].start_operation(now, request, shown, ring, quorum)
 
     def ring_members(self) -> Sequence[int]:
-        """Return the peers among which keys have their replicas."""
+        """Return the peers that make up the ring on which keys are placed."""
         return self.group.members()
 
     def replicas_by(self, now: int, key: str, choose: Callable[[], int]) -> Sequence[int] | None:
-        """Return the replicas of `key` as the member that `choose` draws has them, for a fault that
-        aims at them; None: it takes the true ones.
+        """Return the replicas of `key` according to the peers' own code.
+
+        Faults that target the replicas of a key use this. To query one member, call `choose`, which
+        returns a random live member. Return None to use the ring of the live members instead.
         """
         return None
 
     def own_membership_turns(
         self, now: int, network: Any, resting: PeerMask | None, trace: bool
     ) -> TickResults | None:
-        """Let the peers take their membership turns on its `new_network`; None: they have none of
-        their own.  trace: whether to report single messages.
+        """Run one tick of the membership protocol, if the peers implement it themselves.
+
+        Returns None if they do not. The cluster then runs the built-in protocol, if there is one.
+
+        Args:
+            now: The current tick.
+            network: The network that `new_network` created.
+            resting: The peers that skip this tick, or None if all take part.
+            trace: Whether to emit events for individual messages.
         """
         return None
 
     @abstractmethod
     def turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[tuple[int, int]]:
-        """Give each peer of `inboxes` its turn, in that order.
+        """Give each peer in `inboxes` a turn, in the order of the mapping.
 
-        Returns each with the tick of the next turn that it needs even without a message.
+        Returns (peer, tick) pairs, with the next tick in which each peer needs a turn even if no
+        message arrives.
         """
 
     def end_tick(self, now: int) -> Sequence[int]:
-        """End a tick, with or without turns; return the peers whose code has crashed in it."""
+        """Called at the end of every tick, even if no peer had a turn.
+
+        Returns the peers whose code crashed in this tick. The cluster then stops them.
+        """
         return ()
 
     def close(self) -> None:
-        """End any process of the peers; they can take no more turns then."""
+        """Stop any child processes. No peer can take a turn afterwards."""
 
-    # --- for snapshots and hashes ---------------------------------------------------------------
+    # --- snapshots, coverage and hashes ---------------------------------------------------------
 
     def attributes(self) -> list[dict[str, str]]:
-        """Return by peer the names and shortened values of its variables; empty: none are shown."""
+        """Return one dict per peer, which maps variable names to shortened values for display.
+
+        The list is empty if this host does not show variables.
+        """
         return []
 
     def looks(self, now: int) -> "list[LookView]":
-        """Return by peer how it wants to be drawn after tick `now`; empty: like any peer."""
+        """Return how to draw each peer after tick `now`, or an empty list for the default."""
         return []
 
     def variables(self, now: int, peer: int) -> "PeerVariables | None":
-        """Return the variables of a peer that lives in another process, if it runs."""
+        """Return the C++ variables of `peer`, or None if it is down or does not run C++."""
         return None
 
     def running_nodes(self) -> "Sequence[Node]":
-        """Return the objects of a user's class that are running, if its peers have such."""
+        """Return the running instances of the user's `Node` class, if there is one."""
         return ()
 
     def record_handlers(self) -> None:
-        """Begin to collect the `called_handlers` and the `taken_branches`."""
+        """Start recording coverage for `called_handlers` and `taken_branches`."""
 
     def record_stakes(self, at_stake: set[int]) -> None:
-        """Begin to add the numbers of the invariants that are at stake; see `nodes.stakes`."""
+        """Start adding the index of each exercised invariant to the set `exercised`.
+
+        An invariant is exercised when a value that it reads changes. See `nodes.stakes`.
+        """
 
     def has_exempted_pause(self) -> bool:
-        """Return whether an invariant has been true only without a paused peer."""
+        """Return whether an invariant has held only because a paused peer was left out of it."""
         return False
 
     def taken_branches(self) -> Mapping[int, set[int]]:
-        """Return by peer the branches of the user's code that it has taken in its turns so far.
+        """Return the branches of the user's code that each peer has executed so far.
 
-        Peer 0 stands for all that runs between turns, such as invariants.  Branches are recorded
-        only inside `nodes.branches.recorder.probing`.
+        Key 0 holds the branches executed between turns, for example by invariants. Branches are
+        recorded only inside `nodes.branches.recorder.probing`.
         """
         return {}
 
     def called_handlers(self) -> Sequence[str]:
-        """Return the names of the user's handlers that have been called, as far as it can tell."""
+        """Return the names of the user's handlers that were called since `record_handlers`."""
         return ()
 
     def disks_for_hash(self) -> object:
-        """Return `disks` as `state_hash` covers them."""
+        """Return `disks` in a form that `state_hash` can hash."""
         return self.disks
 
 
 class LocalHost(Host[LocalNodeT]):
-    """A host whose peers live in this process, and take one turn after the other."""
+    """A host whose peers run in this process, one after another."""
 
     def turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[tuple[int, int]]:
-        """See `Host.turns`."""
+        """Call `turn` on each node in `inboxes`, passing it the ring from its own member list."""
         nodes, ring = self.nodes, self.group.ring
         return [
             (peer, nodes[peer - 1].turn(now, inbox, ring(peer - 1)))

@@ -1,4 +1,4 @@
-"""Member lists of which only the changes are known, as those that a student's C++ logs."""
+"""Member lists that are reconstructed from outside, such as from the log of a C++ solution."""
 
 from collections.abc import Iterable, Sequence
 
@@ -8,9 +8,10 @@ from ringscope.simulation.hosts.node_lists import NodeLists
 
 
 class LoggedLists(NodeLists):
-    """Mirrors such lists; no member is ever suspected, and all have the age 0.
+    """Member lists without heartbeats: no member is ever suspected, and all entries have age 0.
 
-    arrived: by peer, the membership messages that it received in the last tick.
+    Attributes:
+        arrived: The number of membership messages that each peer received in the last tick.
     """
 
     arrived: Sequence[int] = ()
@@ -22,13 +23,17 @@ class LoggedLists(NodeLists):
     def take_listed(
         self, now: int, peer: int, members: Iterable[int], has_joined: bool
     ) -> list[MembershipEvent]:
-        """Copy the list of `peer` (from 1) without numbers that no peer has; return its changes."""
+        """Set the member list of `peer` (numbered from 1), and return events for the changes.
+
+        Numbers in `members` that belong to no peer are ignored. If `has_joined` is True, a joining
+        peer becomes a member even if its list is empty.
+        """
         listed = {one for one in members if 0 < one <= self.size and one != peer}
         self._write(
             now, peer, [now if one in listed else ABSENT for one in range(1, self.size + 1)]
         )
         events = [*self._changes(now, peer, listed, set())]
-        if has_joined and self.state[peer - 1] == JOINING:  # though it lists nobody
+        if has_joined and self.state[peer - 1] == JOINING:  # Its list is still empty.
             self.state[peer - 1] = MEMBER
             self.invalidate_ring(peer - 1)
             events.append(MembersJoined(now, [peer], [peer]))

@@ -1,4 +1,7 @@
-"""Checks after each tick what the author of a node claims, and reports changes as events."""
+"""Check the invariants and liveness conditions of a user's node after each tick.
+
+A `Claim` is either of the two. Liveness conditions are called *eventualities* in the code.
+"""
 
 from collections.abc import Collection, Mapping, Sequence
 from inspect import isgenerator
@@ -17,16 +20,22 @@ _TRUTH_VALUES = bool, np.bool_
 
 
 class ClaimChecker:
-    """The claims of one run; it is true while any is left to check.
+    """Checks a node's invariants and liveness conditions during one run.
 
-    crashed: the nodes as they were at each crash so far, if a claim asks for them.
-    has_exempted_pause: an invariant was true only without a paused peer.
+    The object is truthy while there is anything left to check. An invariant is dropped after its
+    first violation.
+
+    Attributes:
+        crashed: A copy of each node at the time of its crash. Copies are only made if a condition
+            takes the crashed nodes as an argument.
+        has_exempted_pause: Whether an invariant has held only because a paused peer was left out.
     """
 
     def __init__(self, code: NodeCode) -> None:
         self._code = code
-        self._invariants = list(code.invariants)  # those that have held so far
-        #: Of each eventuality, whether it was true after the last tick; None: not asked yet.
+        self._invariants = list(code.invariants)  # The invariants that have held so far.
+        #: Whether each liveness condition was true after the last tick, or None before its first
+        #: check.
         self._eventualities: dict[Claim, bool | None] = dict.fromkeys(code.eventualities)
         claims = code.invariants + code.eventualities
         self._with_extras = {one for one in claims if one.extras((), ())}
@@ -38,18 +47,25 @@ class ClaimChecker:
         return bool(self._invariants or self._eventualities)
 
     def forget(self) -> None:
-        """Check nothing from now on."""
+        """Drop all invariants and liveness conditions, so that nothing is checked from now on."""
         self._invariants, self._eventualities = [], {}
 
     def on_crash(self, node: Node) -> None:
-        """Keep a node that has got through its `start`, and crashes now."""
+        """Save a copy of a crashing node in `crashed`, if any condition needs crashed nodes.
+
+        Call this only for a node whose `start` handler has finished.
+        """
         if self._see_crashes:
             self.crashed.append(copy_at_crash(node))
 
     def check(
         self, now: int, running: Sequence[NodeRunner], paused: Collection[int]
     ) -> list[InvariantViolated | EventuallyChanged]:
-        """Return what is new after tick `now`; paused: the peers that got no turn in it."""
+        """Evaluate all conditions after tick `now`. `paused` are the peers that skipped this tick.
+
+        Returns an event for each newly violated invariant, and for each liveness condition whose
+        value has changed.
+        """
         news: list[InvariantViolated | EventuallyChanged] = []
         nodes = [one.node for one in running]
         for claim in self._invariants:
@@ -75,9 +91,10 @@ class ClaimChecker:
     def _is_due_to_pause(
         self, now: int, claim: Claim, running: Sequence[NodeRunner], paused: Collection[int]
     ) -> bool:
-        """Return whether an invariant is true without the paused peers that have missed a timer.
+        """Return whether a failed invariant holds without the paused peers that missed a timer.
 
-        Such a peer still says that it holds a lease, but gives it up before it acts again.
+        For example, such a peer may still appear to hold a lease, but it will give up the lease
+        before it does anything else.
         """
         if not paused or claim.sees_pauses:
             return False
@@ -97,9 +114,10 @@ class ClaimChecker:
 
 
 class WatchedClaims(ClaimChecker):
-    """Also notices the first claim that changes a node, which is too slow for real runs.
+    """A checker that also detects conditions that modify a node. It is too slow for normal runs.
 
-    culprit: that claim and the peer, or None.
+    Attributes:
+        culprit: The first condition that modified a node, and that node's peer number, or None.
     """
 
     culprit: tuple[Claim, int] | None = None
@@ -107,7 +125,7 @@ class WatchedClaims(ClaimChecker):
     def check(
         self, now: int, running: Sequence[NodeRunner], paused: Collection[int]
     ) -> list[InvariantViolated | EventuallyChanged]:
-        """See `ClaimChecker.check`."""
+        """Take a fingerprint of each node to detect modifications, then evaluate the conditions."""
         self._before = {} if self.culprit else {one: one.fingerprint() for one in running}
         return super().check(now, running, paused)
 
@@ -124,7 +142,7 @@ class WatchedClaims(ClaimChecker):
 def without_overdue(
     now: int, running: Sequence[NodeRunner], paused: Collection[int]
 ) -> list[NodeRunner]:
-    """Return the runners without those that are paused and have missed a timer."""
+    """Return the runners in `running`, except for paused peers that have an overdue timer."""
     return [one for one in running if one.node.id not in paused or not one.is_overdue(now)]
 
 
@@ -135,23 +153,30 @@ def refute(
     extras: Mapping[str, object] | None,
     is_invariant: bool,
 ) -> str | None:
-    """Return None if the claim is true, else its exception or an empty text.
+    """Evaluate an invariant or liveness condition on `nodes`, and return None if it holds.
 
-    extras: see `Claim.extras`.  A claim that only asserts returns nothing.
-    A result that is no truth value counts as an exception.
+    Returns an empty string if the condition is false. If it raises an exception or returns
+    something that is not a truth value, the result is a message with the file and line. A condition
+    that only uses `assert` may return None to pass. `extras` are further keyword arguments for the
+    condition (see `Claim.extras`).
     """
     try:
         function = claim.function
         result = function(nodes, **extras) if extras else function(nodes)
-        if result is None:  # but an eventuality with `if elected: return True` is false here
+        # None normally passes, but a liveness condition such as `if elected: return True` means
+        # false by it.
+        if result is None:
             return None if is_invariant or claim.only_asserts else ""
         if isinstance(result, _TRUTH_VALUES):
             return None if result else ""
-        if isinstance(result, Node) and not is_invariant:  # an invariant's may be the culprit
+        # A liveness condition may return the node that satisfies it. From an invariant, a node is
+        # ambiguous, because it could be the violator.
+        if isinstance(result, Node) and not is_invariant:
             return None
-        if not (result or is_invariant):  # as of `leaders and ...`, while there is none
+        if not (result or is_invariant):  # For example, `leaders and ...` while there is no leader.
             return ""
-        # "two leaders" is true to Python, and a list may be one of leaders or one of mistakes.
+        # Other values are ambiguous. The string "two leaders" is truthy, and a list could hold
+        # either leaders or errors.
         raise TypeError(f"it returned {_name(result)}; return True or False")
     except (Exception, SystemExit) as error:
         file, line = code.locate(error, claim.function)

@@ -1,4 +1,4 @@
-"""The host of users' nodes in Python: their code, their clients, and their author's invariants."""
+"""The host for a user's Python `Node`. It also tracks clients and checks the node's invariants."""
 
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
@@ -39,11 +39,13 @@ from ringscope.simulation.member_lists import MemberLists
 
 
 class NodeHost(LocalHost[NodeRunner]):
-    """Runs a user's `Node` on each peer, and is the `NodeEnvironment` that they share.
+    """Runs a user's `Node` on each peer. Implements the `NodeEnvironment` that the runners share.
 
-    node_class: that of the code, with the constants that the scenario sets.
-    make_runner: makes the runners of peers that start from now on; explanations replace it.
-    called: if it is set, it collects the functions that were called as handlers.
+    Attributes:
+        node_class: The user's class, or a subclass with the constants that the scenario overrides.
+        make_runner: Creates the runner for each peer that starts. Explanations replace it in order
+            to observe the peers.
+        called: The functions that have been called as handlers, or None if these are not recorded.
     """
 
     called: set[object] | None = None
@@ -71,12 +73,13 @@ class NodeHost(LocalHost[NodeRunner]):
         scale = limit_scale(code, scenario)
         self.allowance = Allowance("messages", scale) if scale else None
         self.failures = Failures(bool(scale))
-        self._crashed: dict[int, NodeRunner] = {}  # only to be drawn
+        self._crashed: dict[int, NodeRunner] = {}  # Crashed runners, kept only for display.
 
     def _follow(self, layout: CheckedLayout, ports: Ports) -> None:
-        """Report the paths of operations, and ask for the position of each key that is used.
+        """Wrap `post` and `emit` for a node that defines its own ring layout.
 
-        Otherwise a mistake in the layout would show only to those who draw the run.
+        The wrappers report each hop of a client operation, and compute the position of every key
+        that is used. Otherwise an error in the layout would only appear when the run is drawn.
         """
 
         def post(envelope: Envelope[Any]) -> None:
@@ -95,8 +98,8 @@ class NodeHost(LocalHost[NodeRunner]):
 
     @classmethod
     def new_lean_network(cls, scenario: Scenario) -> EmulNet:
-        """See `Host.new_lean_network`."""
-        is_alone = scenario.membership == "NODE"  # no protocol of ours sends anything
+        """Create the faster `SmallNet`, unless a built-in membership protocol is in use."""
+        is_alone = scenario.membership == "NODE"  # Then no built-in protocol sends messages.
         return SmallNet(scenario.peers) if is_alone else cls.new_network(scenario)
 
     def _new_node(self, now: int, peer: int, had_disk: bool = False) -> NodeRunner:
@@ -108,13 +111,17 @@ class NodeHost(LocalHost[NodeRunner]):
         return self.make_runner(self, peer)
 
     def start(self, now: int, peer: int, keep: bool) -> int:
-        """Start a peer; it needs a turn in this tick, for its handler `start`."""
+        """Start a peer and return `now`, so that its `start` handler runs in this tick."""
         self._crashed.pop(peer, None)
         super().start(now, peer, keep)
         return now
 
     def save_disk(self, peer: int) -> None:
-        """Keep the disk; a peer that has something on it also keeps its cells on the page."""
+        """Save the disk of a peer that is about to crash, and pass its node to `claims.on_crash`.
+
+        If the disk is not empty and the node has a custom look, the dashboard keeps drawing the
+        node.
+        """
         super().save_disk(peer)
         if (runner := self.nodes[peer - 1]).is_running:
             self.claims.on_crash(runner.node)
@@ -122,22 +129,26 @@ class NodeHost(LocalHost[NodeRunner]):
             self._crashed[peer] = runner
 
     def ring_members(self) -> Sequence[int]:
-        """See `Host.ring_members`."""
+        """Return the peers on the ring: all peers if it is fixed, else the running members."""
         return [*range(1, self.group.size + 1)] if self._is_ring_fixed else super().ring_members()
 
     def replicas_by(self, now: int, key: str, choose: Callable[[], int]) -> Sequence[int] | None:
-        """See `Host.replicas_by`."""
+        """Return the replicas of `key` if the ring is fixed (it keeps crashed peers), else None."""
         return self.ring_of(self.ring_members()).replicas(key) if self._is_ring_fixed else None
 
     def start_operation(
         self, now: int, coordinator: int, request: QueryRequest, shown: str | None, quorum: int
     ) -> int:
-        """See `Host.start_operation`; the scenario's quorums say nothing about a fixed ring."""
+        """Start a client operation, and return the tick in which `coordinator` needs its next turn.
+
+        If the ring is fixed, the scenario's quorum sizes do not apply, and `quorum` is replaced by
+        0.
+        """
         quorum = 0 if self._is_ring_fixed else quorum
         return super().start_operation(now, coordinator, request, shown, quorum)
 
     def turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[tuple[int, int]]:
-        """See `Host.turns`."""
+        """Give each peer in `inboxes` a turn, recording branches or printed output if enabled."""
         if self._branches is not None:
             return self._recorded_turns(now, inboxes, self._branches)
         if not self.reports_prints:
@@ -159,35 +170,35 @@ class NodeHost(LocalHost[NodeRunner]):
         return alarms
 
     def attributes(self) -> list[dict[str, str]]:
-        """Return by peer the names and shortened values of its node's attributes."""
+        """Return one dict per peer, which maps the node's attribute names to shortened values."""
         return [runner.attributes() for runner in self.nodes]
 
     def looks(self, now: int) -> list[LookView]:
-        """See `Host.looks`."""
+        """Return how to draw each peer after tick `now`, or an empty list for the default."""
         return look_views(self.nodes, now, self._crashed)
 
     def running_nodes(self) -> Sequence[Node]:
-        """See `Host.running_nodes`."""
+        """Return the running instances of the user's `Node` class."""
         return [runner.node for runner in self.nodes if runner.is_running]
 
     def record_handlers(self) -> None:
-        """See `Host.record_handlers`."""
+        """Start recording coverage for `called_handlers` and `taken_branches`."""
         self.called, self._branches = set(), defaultdict(set)
 
     def record_stakes(self, at_stake: set[int]) -> None:
-        """See `Host.record_stakes`."""
+        """Start adding to `exercised` the index of each invariant that reads a changing value."""
         self._stakes, self._records_stakes = Stakes(self.code, at_stake), True
 
     def has_exempted_pause(self) -> bool:
-        """See `Host.has_exempted_pause`."""
+        """Return whether an invariant has held only because a paused peer was left out of it."""
         return self.claims.has_exempted_pause
 
     def taken_branches(self) -> Mapping[int, set[int]]:
-        """See `Host.taken_branches`."""
+        """Return the branches of the user's code that each peer ran since `record_handlers`."""
         return self._branches or {}
 
     def called_handlers(self) -> Sequence[str]:
-        """See `Host.called_handlers`."""
+        """Return the names of the user's handlers that were called since `record_handlers`."""
         members, called = self.code.members.items(), self.called or ()
         return [name for name, one in members if callable(one) and one in called]
 
@@ -196,7 +207,10 @@ class NodeHost(LocalHost[NodeRunner]):
         return describe(self.disks)
 
     def end_tick(self, now: int) -> Sequence[int]:
-        """Let clients time out and check the claims; return the peers that have to crash."""
+        """Time out overdue operations, and check the node's invariants and liveness conditions.
+
+        Returns the peers that failed in this tick, which the cluster then stops.
+        """
         if self.clients.recent:
             self.clients.expire(now)
         if (claims := self.claims) and (
@@ -226,23 +240,26 @@ class NodeHost(LocalHost[NodeRunner]):
         return known_ring(frozenset(members), *self.group.placement)
 
     def take_members(self, now: int, peer: int, node: Node) -> None:
-        """Take over the member list that `node` keeps."""
+        """Record the current member list of `node`, and emit events for its changes."""
         assert isinstance(self.group, NodeLists)
         for event in self.group.take(now, peer, node):
             self.emit(event)
 
     def on_interruption(self, peer: int, where: Interruption, remains: Node | None) -> None:
-        """Learn that a peer has crashed within a step; it is down at the end of the tick."""
+        """Record that `peer` crashed in the middle of a handler. It stops at the end of the tick.
+
+        `remains` is the node at the time of the crash, or None if its `start` had not finished.
+        """
         self.interruptions[peer] = where
         self.failures.peers.append(peer)
         if remains is not None:
             self.claims.on_crash(remains)
 
     def on_error(self, error: NodeFailed, is_endless: bool = False) -> None:
-        """Report an exception; its peer crashes at the end of the tick."""
+        """Report an exception in a node's code. The peer crashes at the end of the tick."""
         self.failures.add(error, self.emit, is_endless)
 
 
 def _with_constants(cls: type[Node], constants: dict[str, object]) -> type[Node]:
-    """Return a subclass with these values, so that other runs keep theirs."""
+    """Return a subclass of `cls` that overrides `constants`, so other runs are not affected."""
     return type(cls)(cls.__name__, (cls,), constants) if constants else cls  # type: ignore[misc]

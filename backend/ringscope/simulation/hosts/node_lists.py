@@ -1,4 +1,4 @@
-"""Member lists under `MEMBERSHIP: NODE`: users' nodes keep them, or have none."""
+"""Member lists for `MEMBERSHIP: NODE`, where no built-in membership protocol runs."""
 
 from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
@@ -17,44 +17,46 @@ from ringscope.protocol.ring import Ring
 from ringscope.scenario import Scenario
 from ringscope.simulation.member_lists import MemberLists
 
-#: Rings do not change, so runs share them.
+#: A cached `Ring` constructor. Rings are immutable, so runs can share them.
 known_ring = lru_cache(maxsize=256)(Ring)
 
 
 class NodeLists(MemberLists):
-    """Mirrors the `members` of each node.  A node that keeps none lists only itself here, and has
-    all peers on its ring.
+    """A copy of the `members` attribute of each user's node, in the format of `MemberLists`.
+
+    If the nodes keep no member lists, each peer lists only itself, and its ring contains all peers.
     """
 
     has_protocol = False
 
     def __init__(self, size: int, scenario: Scenario, ticks: int, seed: int) -> None:
         self._are_kept = scenario.capabilities.has_member_lists
-        #: By peer: the other members that it lists and those that it suspects, all from 1.
+        #: Maps each peer to the other members that it lists and those that it suspects. All peers
+        #: are numbered from 1 here.
         self._views: dict[int, tuple[set[int], set[int]]] = {}
         super().__init__(size, scenario, ticks, seed)
 
     def grow(self, size: int) -> None:
-        """Make room for `size` peers."""
+        """Add peers until there are `size` of them."""
         super().grow(size)
         self._all = known_ring(frozenset(range(1, size + 1)), *self.placement)
 
     def start(self, peer: int, now: int, founder: bool, seeks: bool = False) -> None:
-        """Start a peer; without a list to keep it is a member at once."""
+        """Start a peer. If the nodes keep no member lists, the peer is a member immediately."""
         super().start(peer, now, founder or not self._are_kept)
         self._views[peer + 1] = set(), set()
 
     def leave(self, peer: int) -> None:
-        """Let a peer leave; any goodbye is up to its node."""
+        """Mark `peer` as leaving. Notifying the other peers is up to the user's node."""
         super().leave(peer)
         self.last_seen[peer, peer] = REMOVED
 
     def ring(self, peer: int) -> Ring | None:
-        """Return the ring of `peer`."""
+        """Return the ring of `peer`'s member list, or of all peers if the nodes keep no lists."""
         return super().ring(peer) if self._are_kept else self._all
 
     def take(self, now: int, peer: int, node: Node) -> Iterable[MembershipEvent]:
-        """Copy the list of the node of `peer` (from 1), and return its changes.
+        """Copy `node.members` into the list of `peer` (from 1), and return events for the changes.
 
         Raises `ValueError` if an entry is not the number of a peer.
         """
@@ -72,7 +74,9 @@ class NodeLists(MemberLists):
             suspects = [member for member, tick in heard.items() if now - tick > self.t_fail]
         suspected = listed.intersection(suspects)
         row = [ABSENT] * self.size
-        trusted_from = now - self.t_fail  # a snapshot recognises a suspect by its age
+        # A snapshot derives suspicion from an entry's age, so we adjust the ages to match
+        # `suspected`.
+        trusted_from = now - self.t_fail
         for member, tick in heard.items():
             shown = min(tick, trusted_from - 1) if member in suspected else max(tick, trusted_from)
             row[member - 1] = max(shown, 0)
@@ -82,7 +86,10 @@ class NodeLists(MemberLists):
         return self._changes(now, peer, listed, suspected)
 
     def _take_unchanged(self, now: int, peer: int, node: Node) -> bool:
-        """Copy the list if, as in most turns, it has the same members, all heard of lately."""
+        """Try the fast path of `take`, and return whether it applied.
+
+        It applies in most turns: the members are the same as before, and none is suspected.
+        """
         members, (listed, suspected) = node.members, self._views[peer]
         suspects = getattr(node, "suspects", None)
         if suspected or not (suspects is None or (type(suspects) is set and not suspects)):
@@ -103,7 +110,10 @@ class NodeLists(MemberLists):
         self.last_seen[peer - 1], self.last_turn[peer - 1] = row, now
 
     def _heard(self, now: int, node: Node) -> dict[Any, int]:
-        """Return by member the tick in which the node last heard of it; `now` if it keeps none."""
+        """Map each member to the tick in which the node last heard of it, corrected for clock skew.
+
+        The tick is `now` if the node stores no tick for the member.
+        """
         if not isinstance(node.members, Mapping):
             return dict.fromkeys(node.members, now)
         skew, members = node.now - now, node.members.items()

@@ -1,4 +1,4 @@
-"""The host of ordinary Python programs, each of whose peers is a process."""
+"""The host for ordinary Python programs that use sockets. Each peer is a separate process."""
 
 from collections.abc import Collection, Mapping, Sequence
 from typing import cast
@@ -18,7 +18,11 @@ from ringscope.simulation.hosts.node_host import NodeHost
 
 
 class _ViewClaims(ClaimChecker):
-    """An invariant that uses an unknown name is a mistake of the class, and gets no verdict."""
+    """Checks the invariants of a program, and treats an unknown name in one as a usage error.
+
+    An `AttributeError` or `NameError` is a bug in the user's `Program` class and not in the program
+    under test. So it raises `ScenarioError` instead of counting as a violation.
+    """
 
     def _refute(
         self, claim: Claim, nodes: list[Node], paused: Collection[int], is_invariant: bool
@@ -34,9 +38,10 @@ class _ViewClaims(ClaimChecker):
 
 
 class ProgramHost(NodeHost):
-    """Clients, member lists and claims are those of users' nodes.
+    """Runs a program on each peer. Clients, member lists and invariants work as in `NodeHost`.
 
-    bytes_sent: in the current tick.
+    Attributes:
+        bytes_sent: The number of bytes that all peers have sent in the current tick.
     """
 
     bytes_sent = 0
@@ -50,31 +55,39 @@ class ProgramHost(NodeHost):
         self._fault: Fault | None = None
 
     def before_fault(self, fault: Fault | None) -> None:
-        """See `Host.before_fault`."""
+        """Remember the fault that is being applied, so that `stop` can recognise a `KILL`."""
         self._fault = fault
 
     def start(self, now: int, peer: int, keep: bool) -> int:
-        """See `NodeHost.start`."""
+        """Start a peer, after cleaning up its previous process if that exited or was killed."""
         if earlier := self.answering.pop(peer, None):
-            earlier.turn(now, (), None)  # it may not have closed its connections yet
+            earlier.turn(now, (), None)  # It may not have closed its connections yet.
             earlier.close()
         return super().start(now, peer, keep)
 
     def stop(self, now: int, peer: int) -> None:
-        """End the process of a peer, if it is killed or ends by itself; else cut its power."""
+        """Stop `peer`, simulating either the exit of its process or a power cut.
+
+        If the program is killed or exits by itself, its machine stays up to close and refuse
+        connections. After a power cut, the machine does not respond at all.
+        """
         runner = cast(ProgramRunner, self.nodes[peer - 1])
         ends = self._fault is None and runner.is_ending and self.rules >= FAITHFUL_SYSTEM
         if ends or isinstance(self._fault, Kill):
             runner.kill()
             self.answering[peer] = runner
-            if not ends:  # else the messages of this tick have already left
+            # If the program exited by itself, this tick's messages have already been sent.
+            if not ends:
                 runner.turn(now, (), None)
         else:
             runner.close()
         super().stop(now, peer)
 
     def turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[tuple[int, int]]:
-        """See `Host.turns`; the runners report what is printed themselves."""
+        """Give each peer in `inboxes` a turn, including machines whose program has exited.
+
+        The runners report printed output themselves.
+        """
         alarms = []
         for peer, inbox in inboxes.items():
             runner = self.answering.get(peer) or self.nodes[peer - 1]
@@ -82,7 +95,10 @@ class ProgramHost(NodeHost):
         return alarms
 
     def end_tick(self, now: int) -> Sequence[int]:
-        """See `NodeHost.end_tick`."""
+        """Report the bytes sent in this tick, and return the peers that have failed or exited.
+
+        After the last tick of the run, this also stops all processes.
+        """
         if self.bytes_sent and self.is_watched and self.rules >= FAITHFUL_SYSTEM:
             self.emit(BytesSent(now, self.bytes_sent))
         self.bytes_sent = 0
@@ -91,10 +107,10 @@ class ProgramHost(NodeHost):
         return super().end_tick(now)
 
     def close(self) -> None:
-        """See `Host.close`."""
+        """Stop the processes of all peers."""
         for runner in (*self.nodes, *self.answering.values()):
             cast(ProgramRunner, runner).close()
 
     def on_end(self, peer: int) -> None:
-        """Learn that the program of a peer has ended; the peer is down after this tick."""
+        """Record that the program of `peer` has exited. The peer is down after this tick."""
         self.failures.peers.append(peer)

@@ -13,23 +13,26 @@ from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.simulation.hosts.host import Inbox, LocalHost, Ports
 from ringscope.simulation.member_lists import MemberLists
 
-#: Peers that found the store together, so that it outlives two crashes from its first tick on.
+#: The number of peers needed to initialise the store, so that it can survive two crashes from its
+#: first tick on.
 FOUNDERS = 3
 
 
 def _class_of_nodes(scenario: Scenario) -> type[KeyValueNode]:
     if (scenario.store, scenario.rules) == (Scenario.store, NEWEST_RULES):
         return KeyValueNode
-    from ringscope.protocol.store.buggy_stores import node_class  # with all older rules
+    # This import also loads the stores of all older rules, so we avoid it if possible.
+    from ringscope.protocol.store.buggy_stores import node_class
 
     return node_class(scenario.store, scenario.rules)
 
 
 class StoreHost(LocalHost[KeyValueNode]):
-    """Runs a `KeyValueNode` on each peer, and keeps the roster and the disks.
+    """Runs a `KeyValueNode` on each peer, and keeps their disks and the roster.
 
-    Before the first operation the store is empty and its nodes take no turns, so that a run without
-    clients costs only its membership protocol.
+    The roster lists the peers that are in service, whether they are running or not. Before the
+    first client operation, the store is empty and its nodes take no turns. So a run without clients
+    only pays for its membership protocol.
     """
 
     make_roster = PeerRoster
@@ -48,12 +51,13 @@ class StoreHost(LocalHost[KeyValueNode]):
             scenario.t_cleanup,
         )
         self._roster = self.make_roster(scenario.peers, self._config)
-        self._running: dict[int, int] = {}  # since which tick, the oldest first
-        #: By peer that has stopped or started late: its view of the group, a part of its disk.
+        # Maps each running peer to its start tick, oldest first.
+        self._running: dict[int, int] = {}
+        #: The view of the group on the disk of each peer that has stopped or that started late.
         self._views: dict[int, GroupView] = {}
-        #: By crashed peer: the rest of its disk, its promises and the keys of contested copies.
+        #: The rest of each crashed peer's disk: its promises, and the keys of its contested copies.
         self._promises: dict[int, tuple[dict[str, Promise], list[str]]] = {}
-        self._first_asked: int | None = None  # tick of the first turn of an unfounded store
+        self._first_asked: int | None = None  # The tick of the first attempt to found the store.
 
     def _new_node(self, now: int, peer: int, had_disk: bool = False) -> KeyValueNode:
         late, ports = None, self._ports
@@ -63,14 +67,17 @@ class StoreHost(LocalHost[KeyValueNode]):
         return self._node_class(peer, self._config, self._roster, ports.post, ports.emit, late)
 
     def disks_for_hash(self) -> object:
-        """Return `disks` as `state_hash` covers them."""
+        """Return the disks, the roster and the other host state to include in `state_hash`."""
         disks = self.disks, self._promises, self._views
         return disks, self._roster, self._running, self._first_asked
 
-    # --- peers come and go ----------------------------------------------------------------------
+    # --- starting and stopping peers ------------------------------------------------------------
 
     def start(self, now: int, peer: int, keep: bool) -> int:
-        """Start a peer, with its disk if `keep`; return the tick in which it needs a turn."""
+        """Start `peer`, add it to the roster, and return the first tick in which it needs a turn.
+
+        If `keep` is True, the peer gets back the disk that it had when it crashed.
+        """
         self._prepare_view(peer, keep)
         self._roster.add(now, peer)
         self._running[peer] = now
@@ -82,13 +89,13 @@ class StoreHost(LocalHost[KeyValueNode]):
         return due
 
     def _prepare_view(self, peer: int, keep: bool) -> None:
-        """Set the view that `peer` finds on its disk when it starts."""
+        """Set the saved view of the group that `peer` will read from its disk when it starts."""
         roster, has_disk = self._roster, keep and peer in self.disks
         if not has_disk:
             self.group.saved.pop(peer, None)
-        if not roster.is_founded:  # nothing has happened yet that the peer could have missed
+        if not roster.is_founded:  # Nothing has happened yet that the peer could have missed.
             self._views.pop(peer, None)
-        elif peer not in roster.peers:  # the operator puts it into service
+        elif peer not in roster.peers:  # The operator is putting the peer into service.
             is_new = peer > roster.highest
             view = (
                 self._views.get(peer, SavedView()) if has_disk else SavedView(is_wiped=not is_new)
@@ -99,11 +106,14 @@ class StoreHost(LocalHost[KeyValueNode]):
             self._views[peer] = SavedView(is_wiped=True, is_witness=False)
 
     def was_alone(self, peer: int, keep: bool) -> bool:
-        """Return whether a peer that starts finds on its disk that it was the only member."""
+        """Return whether a restarting peer keeps a disk which says that it was the only member."""
         return keep and peer in self.disks and super().was_alone(peer, keep)
 
     def stop(self, now: int, peer: int) -> None:
-        """Stop a peer, which loses its memory."""
+        """Stop `peer` and discard its memory.
+
+        A crashed peer keeps its promises on disk. A peer that has left is removed from the roster.
+        """
         node = self.nodes[peer - 1]
         del self._running[peer]
         if self._is_in_use:
@@ -115,14 +125,14 @@ class StoreHost(LocalHost[KeyValueNode]):
         super().stop(now, peer)
 
     def forget(self, now: int, peer: int) -> str | None:
-        """Go on without a crashed peer; return why that cannot be done, else None."""
+        """Remove a crashed peer from the roster. Return an error message, or None on success."""
         if peer not in self._roster.peers:
             return f"Peer {peer} is forgotten already."
         self._roster.remove(now, peer, heirs=0)
         return None
 
     def roster_watchers(self) -> Sequence[int]:
-        """Return the running peers that may be waiting for one that is missing."""
+        """Return the running peers that may be waiting for a missing peer before they can serve."""
         return [peer for peer in self._running if self._is_in_use and not self.knows_group(peer)]
 
     def is_only_peer(self, peer: int) -> bool:
@@ -130,7 +140,10 @@ class StoreHost(LocalHost[KeyValueNode]):
         return len(self._roster.peers) < 2 and self._roster.peers <= {peer}
 
     def knows_group(self, peer: int) -> bool:
-        """Return whether a peer has found the group; once the store is in use, its node knows."""
+        """Return whether `peer` has made contact with the group.
+
+        Once the store is in use, the peer's node decides this. Before that, its member list does.
+        """
         if self._is_in_use:
             return self.nodes[peer - 1].hand_over.knows_group
         return super().knows_group(peer)
@@ -138,20 +151,21 @@ class StoreHost(LocalHost[KeyValueNode]):
     # --- founding -------------------------------------------------------------------------------
 
     def admit_clients(self, started_at: Mapping[int, int]) -> None:
-        """Let the nodes take turns, the first of which founds the store."""
+        """Activate the store nodes. The empty store is initialised when they next take turns."""
         self.follows_rings = self._is_in_use = True
 
     def turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[tuple[int, int]]:
-        """Give each peer of `inboxes` its turn, in that order."""
+        """Initialise the store if that is still needed, and give each peer in `inboxes` a turn."""
         if not self._roster.is_founded:
             self._found(now)
         return super().turns(now, inboxes)
 
     def _found(self, now: int) -> None:
-        """Found the store, unless the group is still forming.
+        """Initialise ("found") the empty store, unless the group is still forming.
 
-        All hand-overs so far would have been empty.  So the ring of the oldest member counts as
-        handed over, among its members that list it, too.
+        There is no data to hand over yet. So the peers on the oldest member's ring start serving at
+        once, provided that they also list that member. We wait for `FOUNDERS` such peers, or fewer
+        in a small group, but for at most `T_CLEANUP` ticks.
         """
         if self._first_asked is None:
             self._first_asked = now

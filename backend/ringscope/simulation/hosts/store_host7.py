@@ -1,4 +1,4 @@
-"""The host of the store of rules 6 and 7, as its differences from that of rules 8."""
+"""The host of the built-in store under rules 6 and 7, kept so that old runs can be repeated."""
 # ruff: noqa: D102 (the base classes say what these methods do)
 
 from collections.abc import Mapping
@@ -8,7 +8,7 @@ from ringscope.simulation.hosts.store_host8 import StoreHost8
 
 
 class StoreHost7(StoreHost8):
-    """Its nodes read no roster, and their disks have only copies."""
+    """The store host for rules 6 and 7, where there is no roster and disks hold only copies."""
 
     def disks_for_hash(self) -> object:
         return self.disks
@@ -26,11 +26,12 @@ class StoreHost7(StoreHost8):
         return False
 
     def admit_clients(self, started_at: Mapping[int, int]) -> None:
-        """Found the store at once, among the members that have heard of the oldest."""
+        """Initialise the store at once, on the members that have heard from the oldest member."""
         super().admit_clients(started_at)
         self._roster.is_founded = True
         group, oldest = self.group, min(started_at, key=started_at.__getitem__)
-        founding = group.ring(oldest - 1) if group.are_saved else None  # not under rules 6
+        # Under rules 6, lists are not saved and the store needs no founding.
+        founding = group.ring(oldest - 1) if group.are_saved else None
         if founding is None:
             return
         has_heard = group.heartbeat[:, oldest - 1] >= started_at[oldest]

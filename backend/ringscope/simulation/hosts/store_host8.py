@@ -1,4 +1,4 @@
-"""The host of the store of rules 8, as its differences from today's."""
+"""The host of the built-in store for runs under rules 8, kept so that they can be repeated."""
 # ruff: noqa: D102 (the base classes say what these methods do)
 
 from collections.abc import Sequence
@@ -11,7 +11,7 @@ from ringscope.simulation.hosts.store_host import StoreHost
 
 
 class StoreHost8(StoreHost):
-    """What a peer remembers of the group survives the loss of its disk."""
+    """The store host for rules 8, where a peer's view of the group survives losing its disk."""
 
     make_roster = PeerRoster8
 
@@ -22,7 +22,7 @@ class StoreHost8(StoreHost):
             self._views[peer] = replace(view, is_wiped=view.is_wiped or had_any)
 
     def roster_watchers(self) -> Sequence[int]:
-        return ()  # they look at the roster every few ticks
+        return ()  # Under these rules, the peers poll the roster every few ticks.
 
     def was_alone(self, peer: int, keep: bool) -> bool:
         return Host.was_alone(self, peer, keep)
