@@ -194,7 +194,9 @@ class ActiveFaults:
         if ended:
             gone = {*map(id, ended)}
             self._faults = [begun for begun in self._faults if id(begun) not in gone]
-            if of_kinds := [one.fault for one in ended if one.effect and one.effect.kind]:
+            if of_kinds := [
+                active.fault for active in ended if active.effect and active.effect.kind
+            ]:
                 self._network.kind_effects.remove(of_kinds)
             for begun in ended:
                 self.strikes.awaited.pop(begun.fault, None)
@@ -206,7 +208,9 @@ class ActiveFaults:
 
     def end_for_peer(self, peer: int) -> None:
         """End the faults that slow, pause or are about to crash `peer`, which has stopped."""
-        self.end(lambda one: isinstance(one, SpeedFault | StepCrash) and vars(one)["peer"] == peer)
+        self.end(
+            lambda fault: isinstance(fault, SpeedFault | StepCrash) and vars(fault)["peer"] == peer
+        )
 
     def _report_strike(self, fault: StepCrash) -> None:
         self.strikes.report(self._cluster.tick, fault)
@@ -223,7 +227,8 @@ class ActiveFaults:
     def update_network(self) -> None:
         """Recompute the faults' network effects. Call this when the number of peers changes."""
         self._faults = [
-            one._replace(effect=self._effect(one.fault, one.live)) for one in self._faults
+            active._replace(effect=self._effect(active.fault, active.live))
+            for active in self._faults
         ]
         self._changed(self._faults)
         for begun in self._faults:
@@ -233,15 +238,17 @@ class ActiveFaults:
         if begun.effect:
             self.strikes.expect(begun.fault, begun.key, begun.effect, self._peers())
 
-    def _changed(self, some: Sequence[_ActiveFault]) -> None:
+    def _changed(self, changed: Sequence[_ActiveFault]) -> None:
         """Update the derived state after the `changed` faults have begun, ended or changed."""
         faults = [begun.fault for begun in self._faults]
         self._next_end = min((f.end_tick for f in faults if f.end_tick is not None), default=NEVER)
         self._skews = [fault for fault in faults if isinstance(fault, Skew)]
         self._speeds = [fault for fault in faults if isinstance(fault, SpeedFault)]
         self._acts_each_tick = any(map(_acts_each_tick, faults))
-        if any(one.effect and not one.effect.kind for one in some):
-            general = [(key, one) for _, key, _, one in self._faults if one and not one.kind]
+        if any(active.effect and not active.effect.kind for active in changed):
+            general = [
+                (key, effect) for _, key, _, effect in self._faults if effect and not effect.kind
+            ]
             self._network.set_effects(general, self._peers())
 
     # --- turns ----------------------------------------------------------------------------------
@@ -259,18 +266,20 @@ class ActiveFaults:
 
     def resting_peers(self, now: int) -> list[int]:
         """Return the peers that skip tick `now` because they are paused or slowed."""
-        return [one.peer for one in self._speeds if one.is_resting(now)] if self._speeds else []
+        return (
+            [fault.peer for fault in self._speeds if fault.is_resting(now)] if self._speeds else []
+        )
 
     def pace(self, peer: int) -> int:
         """Return the number of ticks between two turns of `peer`: normally 1, and 0 if paused."""
-        for one in self._speeds:
-            if one.peer == peer:
-                return one.pace
+        for fault in self._speeds:
+            if fault.peer == peer:
+                return fault.pace
         return 1
 
     def paused(self) -> set[int]:
         """Return the peers that are paused."""
-        return {one.peer for one in self._speeds if not one.pace}
+        return {fault.peer for fault in self._speeds if not fault.pace}
 
     def clock(self, peer: int) -> int:
         """Return the time on the clock of `peer`, including its skew."""
@@ -290,7 +299,7 @@ class ActiveFaults:
 
     def _view(self, begun: _ActiveFault, now: int) -> FaultView:
         fault, effect = begun.fault, begun.effect
-        alone = healing_alone(fault, [one.fault for one in self._faults])
+        alone = healing_alone(fault, [active.fault for active in self._faults])
         return FaultView(
             line=str(fault),
             title=fault.title,
@@ -327,17 +336,21 @@ def affected_links(effect: Effect, peers: Column) -> list[LinkGroup]:
         here, there = link_masks(effect.links, peers)
         if not here.any() or not there.any():
             return []
-        one, other = _numbers(here, there), _numbers(there, here)
+        first, second = _numbers(here, there), _numbers(there, here)
         back = effect.links is not None and effect.links.both
-        return [LinkGroup(one, other), LinkGroup(other, one)] if back else [LinkGroup(one, other)]
-    found = []
-    every = np.unique(places)
-    for place in every if len(every) <= PLACES_SHOWN else []:
-        apart = abs(places.astype(int) - int(place))
+        return (
+            [LinkGroup(first, second), LinkGroup(second, first)]
+            if back
+            else [LinkGroup(first, second)]
+        )
+    groups = []
+    locations = np.unique(places)
+    for location in locations if len(locations) <= PLACES_SHOWN else []:
+        apart = abs(places.astype(int) - int(location))
         beyond = np.minimum(apart, effect.circle - apart) > effect.reach
         if beyond.any():
-            found.append(LinkGroup(peers[places == place].tolist(), peers[beyond].tolist()))
-    return found
+            groups.append(LinkGroup(peers[places == location].tolist(), peers[beyond].tolist()))
+    return groups
 
 
 def _numbers(side: Mask, other: Mask) -> list[int]:

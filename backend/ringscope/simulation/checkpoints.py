@@ -50,8 +50,8 @@ class Checkpoints:
     has few checkpoints or none.
     """
 
-    def __init__(self, room: int = MAX_CHECKPOINT_BYTES) -> None:
-        self._room = room
+    def __init__(self, max_bytes: int = MAX_CHECKPOINT_BYTES) -> None:
+        self._room = max_bytes
         self._every = CHECKPOINT_INTERVAL
         # Maps a tick to the pickled cluster and its shared `Cluster.INPUTS`.
         self._kept: dict[int, tuple[bytes, dict[str, object]]] = {}

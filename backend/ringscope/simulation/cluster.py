@@ -118,8 +118,8 @@ class Cluster:
         self._coordinators: list[int] = []
         faults = self.active_faults
         faults.reads_clock = scenario.capabilities.reads_clock
-        of_faults = faults.clock, faults.resting_peers, faults.crash_points
-        ports = Ports(self.network.post, self.events.append, *of_faults)
+        fault_ports = faults.clock, faults.resting_peers, faults.crash_points
+        ports = Ports(self.network.post, self.events.append, *fault_ports)
         host: Host[Any] = new_host(scenario, self.seed, ports)
         self._host = host
         self.capabilities, self.group, self.disks = host.capabilities, host.group, host.disks
@@ -155,7 +155,9 @@ class Cluster:
 
     def injected(self) -> list[Action]:
         """Return the injected actions, in order of time."""
-        return [one for tick in sorted(self._due) for one, injected in self._due[tick] if injected]
+        return [
+            action for tick in sorted(self._due) for action, injected in self._due[tick] if injected
+        ]
 
     def cancel_actions(self, actions: Collection[Action]) -> None:
         """Remove `actions` from the schedule. They must not have been applied yet."""
@@ -171,14 +173,19 @@ class Cluster:
         A replacement must have the same tick as the original, which must not have been applied yet.
         """
         changed = {
-            tick: [(others.get(one, one), injected) for one, injected in self._due.get(tick, ())]
+            tick: [
+                (others.get(action, action), injected)
+                for action, injected in self._due.get(tick, ())
+            ]
             for tick in {action.tick for action in others}
         }
         self._due = {**self._due, **changed}
 
     def has_fault_in(self, ticks: range) -> bool:
         """Return whether a fault is due in one of these ticks."""
-        return any(isinstance(one, Fault) for tick in ticks for one, _ in self._due.get(tick, ()))
+        return any(
+            isinstance(action, Fault) for tick in ticks for action, _ in self._due.get(tick, ())
+        )
 
     def step(self) -> list[AnyEvent]:
         """Compute one tick and return its events in order.
@@ -210,7 +217,7 @@ class Cluster:
         resting = self.active_faults.resting(self.tick)
         turns = self._membership_turns(resting, until)
         first, network, end_tick = self.tick, self.network, self._host.end_tick
-        changes, is_watched = turns.changes, self.trace or self.counted == "membership"
+        changes, is_counted = turns.changes, self.trace or self.counted == "membership"
         strikes = self.active_faults.strikes
         for now, (sent, received, lost) in enumerate(turns.counts, first):
             check_time()
@@ -219,7 +226,7 @@ class Cluster:
                 self._apply_actions(now)
             if now in changes:
                 self._lists_changed(changes[now])
-            if is_watched:
+            if is_counted:
                 self._report_membership(now)
             if self.trace or now in self._alarms or network.has_store_traffic:
                 received += self._store_turns(now, resting)
@@ -230,10 +237,10 @@ class Cluster:
             if crashed := end_tick(now):
                 for peer in crashed:
                     self.fail(peer)
-            if doomed := self._host.doomed:
+            if deferred := self._host.doomed:
                 self._host.doomed = {}
-                self._crashed_late = now, [*doomed]
-                for peer, group_failure in doomed.items():
+                self._crashed_late = now, [*deferred]
+                for peer, group_failure in deferred.items():
                     if self.group.state[peer - 1] != DOWN:
                         self.fail(peer, group_failure)
             if self.leaving:
@@ -304,9 +311,9 @@ class Cluster:
         of the live members.
         """
         live = self.live_members()
-        asked = self._host.replicas_by(self.tick, key, lambda: live[self.randbelow(len(live))])
-        if asked is not None:
-            return [peer for peer in dict.fromkeys(asked) if peer in live]
+        from_host = self._host.replicas_by(self.tick, key, lambda: live[self.randbelow(len(live))])
+        if from_host is not None:
+            return [peer for peer in dict.fromkeys(from_host) if peer in live]
         return Ring(live, *self.scenario.placement).replicas(key)
 
     def start_or_join(self, peer: int, keep: bool = False) -> str | None:
@@ -540,8 +547,8 @@ class Cluster:
         A batch always ends before tick `until`.
         """
         network, group, now = self.network, self.group, self.tick
-        if own := self._host.own_membership_turns(now, network, resting, self.trace):
-            return own
+        if own_turns := self._host.own_membership_turns(now, network, resting, self.trace):
+            return own_turns
         if not group.has_protocol:
             return _NO_TURNS
         group.set_resting(resting)

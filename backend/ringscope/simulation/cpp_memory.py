@@ -105,8 +105,8 @@ def _compare(scenario: Scenario) -> str:
         return ""
     # Where addresses cannot be made constant, as in a container, even unscrambled runs differ.
     if always := _difference(code, plain, _deeds(scenario, _PLAIN)):
-        what = "does not play the same run twice here, so a rewound run may differ"
-        return _explain(scenario, what, *always)
+        problem = "does not play the same run twice here, so a rewound run may differ"
+        return _explain(scenario, problem, *always)
     return _explain(scenario, "may give other results under the course's driver", *difference)
 
 
@@ -120,33 +120,33 @@ def _deeds(scenario: Scenario, launch: Launch, until: int | None = None) -> list
 
     The list ends with the first crash. Without `until`, about `CHECKED_TURNS` turns are run.
     """
-    deeds: list[_Deed] = []
+    records: list[_Deed] = []
     crashes: list[int] = []  # Indexes into the list of records.
 
     def watch(call: CppCall) -> None:
         for record in call.records:
             if record[0] == wire.CRASHED:
-                crashes.append(len(deeds))
+                crashes.append(len(records))
             if record[0] in _VISIBLE:
-                deeds.append((call.tick, call.peer, record))
+                records.append((call.tick, call.peer, record))
 
     until = until or min(scenario.ticks, max(CHECKED_TURNS // scenario.peers, 20))
     with deferred_gc(), closing(RunInputs.of(scenario).cluster()) as cluster:
         host = cluster.hosting
         assert isinstance(host, CppHost)
         host.launch, host.watched, host.watcher = launch, range(until), watch
-        while cluster.tick < until and not crashes and len(deeds) < _MAX_DEEDS:
-            if any(isinstance(one, NodeFailed) and one.limit for one in cluster.step()):
+        while cluster.tick < until and not crashes and len(records) < _MAX_DEEDS:
+            if any(isinstance(event, NodeFailed) and event.limit for event in cluster.step()):
                 raise _RunawayError
-    return deeds[: crashes[0] + 1] if crashes else deeds
+    return records[: crashes[0] + 1] if crashes else records
 
 
-def _effect(code: CppCode, deed: _Deed) -> _Effect:
+def _effect(code: CppCode, record: _Deed) -> _Effect:
     """Reduce a record to the parts that have to be equal in two runs.
 
     A binary message may contain addresses and padding, so only its size is kept.
     """
-    tick, peer, (kind, *values) = deed
+    tick, peer, (kind, *values) = record
     fields: dict[str, str] = {}
     if kind == wire.SENT:
         message = CppMessage(code, values[1], values[2], b"", 0)
@@ -163,7 +163,7 @@ def _effect(code: CppCode, deed: _Deed) -> _Effect:
         key, value = map(wire.text_of, values[5:7])
         fields = {"transID": str(values[4]), "key": key, "value": value}
         does = f"logs {wire.KINDS[values[1]]} {'success' if values[2] else 'fail'}, "
-        does += ", ".join(f"{name}={one}" for name, one in fields.items())
+        does += ", ".join(f"{name}={text}" for name, text in fields.items())
     else:
         does, values = "crashes", [values[1][0] if values[0] else b""]
     return _Effect(tick, peer, does, values[-1], fields)
@@ -180,25 +180,27 @@ def _difference(
     for a, b in zip_longest(first, second):
         if a and b and a[:2] == b[:2] and a[2][:-1] == b[2][:-1]:
             continue  # Formatting equal records would take as long as the run itself.
-        one, other = _effect(code, a or b), _effect(code, b or a)
-        if not (a and b) or one[:3] != other[:3]:
-            one, other = sorted((one, other), key=lambda effect: effect.tick)
-            is_alike = one != other and one[:2] == other[:2]
-            return one, other if is_alike else one._replace(does="does not")
+        earlier, other = _effect(code, a or b), _effect(code, b or a)
+        if not (a and b) or earlier[:3] != other[:3]:
+            earlier, other = sorted((earlier, other), key=lambda effect: effect.tick)
+            is_alike = earlier != other and earlier[:2] == other[:2]
+            return earlier, other if is_alike else earlier._replace(does="does not")
     return None
 
 
-def _explain(scenario: Scenario, what: str, one: _Effect, other: _Effect) -> str:
+def _explain(scenario: Scenario, problem: str, earlier: _Effect, other: _Effect) -> str:
     code = _code(scenario)
-    places = code.lines.of(one.stack or other.stack)
-    where = "".join(f" ({place})" for place in places[:1])
-    first, second = (blank_unprintable(shorten(effect.does)) for effect in (one, other))
-    names = [name for name, value in one.fields.items() if other.fields.get(name, value) != value]
+    locations = code.lines.of(earlier.stack or other.stack)
+    where = "".join(f" ({location})" for location in locations[:1])
+    first, second = (blank_unprintable(shorten(effect.does)) for effect in (earlier, other))
+    names = [
+        name for name, value in earlier.fields.items() if other.fields.get(name, value) != value
+    ]
     field = f" The field {names[0]} differs." if len(names) == 1 else ""
-    cause = _ask_valgrind(scenario, one.tick + 1, {place.function for place in places})
+    cause = _ask_valgrind(scenario, earlier.tick + 1, {location.function for location in locations})
     return (
-        f"{code.name} {what}: at tick {one.tick} peer {one.peer} {first} in one run, and {second} "
-        f"in another{where}.{field} {cause}"
+        f"{code.name} {problem}: at tick {earlier.tick} peer {earlier.peer} {first} "
+        f"in one run, and {second} in another{where}.{field} {cause}"
     )
 
 
@@ -220,13 +222,17 @@ def _ask_valgrind(scenario: Scenario, until: int, functions: Container[str]) -> 
         printed = log.read_text("utf-8", "replace")
     has_unset_replica = False
     for report in re.sub(r"(?m)^==\d+== ?", "", printed).split("\n\n"):
-        error = next((_ERRORS[one] for one in _ERRORS if report.startswith(one)), None)
+        error = next((_ERRORS[prefix] for prefix in _ERRORS if report.startswith(prefix)), None)
         frames = _FRAME.findall(report.partition(" Address 0x")[0])
-        own = ((name, at) for name, file, line in frames if (at := lines.own(file, int(line))))
-        function, place = next(own, ("", None))
+        own_frames = (
+            (name, at) for name, file, line in frames if (at := lines.own(file, int(line)))
+        )
+        function, location = next(own_frames, ("", None))
         # Reports that mention `ringscope_taking` are about reads by our driver.
         is_related = function in functions and "ringscope_taking" not in report
-        is_harmless = any(_UNSET_REPLICA.search(lines.text(one, int(at))) for _, one, at in frames)
+        is_harmless = any(
+            _UNSET_REPLICA.search(lines.text(file, int(at))) for _, file, at in frames
+        )
         # The digits of the uninitialised `replica` end up in a string, and valgrind reports each
         # copy of that string as another error inside the library. So from then on, we accept only
         # errors that occur directly in the student's code.
@@ -234,6 +240,6 @@ def _ask_valgrind(scenario: Scenario, until: int, functions: Container[str]) -> 
         innermost = _FRAME.findall("".join(report.strip().splitlines()[1:2]))
         is_direct = any(lines.own(file, int(line)) for _, file, line in innermost)
         is_certain = not is_harmless and (is_direct or not has_unset_replica)
-        if error and place and is_related and is_certain:
-            return f"{place}: {lines.quote(place)} {error}, says valgrind."
+        if error and location and is_related and is_certain:
+            return f"{location}: {lines.quote(location)} {error}, says valgrind."
     return f"{unknown}."

@@ -195,18 +195,18 @@ class _PythonExaminer(_CodeExaminer):
     def first_complaint(self, folder: Path | None) -> str | None:
         scenario, code, known = self.scenario, self.code, self.known
         if not (known.is_checked or known.complaint):
-            note = _note_of(scenario, code, folder) if folder else None
-            if note and os.path.exists(note):
+            marker = _note_of(scenario, code, folder) if folder else None
+            if marker and os.path.exists(marker):
                 if scenario.peers * scenario.ticks <= CHECKED_TURNS:
                     known.examined.add(scenario.text)
             elif (
                 not (_examine(scenario, CHECKED_TURNS) or code.mistake or code._doubts)
                 and not known.warnings
-                and note
+                and marker
             ):
                 with suppress(OSError):
-                    note.parent.mkdir(parents=True, exist_ok=True)
-                    note.touch()
+                    marker.parent.mkdir(parents=True, exist_ok=True)
+                    marker.touch()
             known.is_checked = True
         return known.complaint
 
@@ -276,7 +276,7 @@ def _note_of(scenario: Scenario, code: "NodeCode", folder: Path) -> Path | None:
         except SyntaxError:  # This can happen in a helper module that is never executed.
             return None
         for node in nodes:
-            names = [one.name for one in node.names] if isinstance(node, ast.Import) else []
+            names = [alias.name for alias in node.names] if isinstance(node, ast.Import) else []
             if isinstance(node, ast.ImportFrom) and not node.level:
                 names = [node.module or ""]
             if not allowed.issuperset(name.partition(".")[0] for name in names):

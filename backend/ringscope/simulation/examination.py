@@ -80,10 +80,10 @@ class Examination:
         self._look()
         if complaint := outside_complaint(self._code, [*self._code.outside, *self._outside.calls]):
             return complaint
-        hidden = [place for place in self.changed if not place.can_be_written]
-        for place in hidden:
-            if not place.is_endless or self._difference(first, self._from_start()):
-                return self._blame(place)
+        hidden = [shared for shared in self.changed if not shared.can_be_written]
+        for shared in hidden:
+            if not shared.is_endless or self._difference(first, self._from_start()):
+                return self._blame(shared)
         difference = None
         # This run must directly follow the first run, so that it sees any state that was left
         # behind.
@@ -94,7 +94,11 @@ class Examination:
             return difference
         if other_cause := self._difference(first, self._from_start()):
             return other_cause
-        needed = (one for one in self.changed[:_MAX_SUSPECTS] if self._depends_on([one], first))
+        needed = (
+            suspect
+            for suspect in self.changed[:_MAX_SUSPECTS]
+            if self._depends_on([suspect], first)
+        )
         return self._blame(next(needed, self.changed[0]))
 
     def judge_claims(self) -> Iterator[str]:
@@ -107,9 +111,9 @@ class Examination:
             return
         code, (claim, peer) = self._code, self._claims.culprit
         sentence = f"{claim.function.__name__} changes the node of peer {peer}, but may only look"
-        compiled, none = unwrap(claim.function).__code__, ClaimChecker(code)
-        none.forget()
-        if self._difference([*_conduct(self._first)], _conduct(self._from_start(claims=none))):
+        compiled, no_checks = unwrap(claim.function).__code__, ClaimChecker(code)
+        no_checks.forget()
+        if self._difference([*_conduct(self._first)], _conduct(self._from_start(claims=no_checks))):
             code.blame(compiled, f"{sentence}; the peers act differently because of it")
         else:
             yield f"{code.file_name(compiled.co_filename)}:{compiled.co_firstlineno}: {sentence}"
@@ -120,13 +124,13 @@ class Examination:
         self._shared.reset(self._shared.initial)
         return self._steps(around, claims=claims)
 
-    def _depends_on(self, places: Sequence[MutableObject], first: Sequence[_Step]) -> bool:
+    def _depends_on(self, objects: Sequence[MutableObject], first: Sequence[_Step]) -> bool:
         """Return whether the run differs from `first` if `objects` are reset after each turn."""
 
         @contextmanager
         def forgetting() -> Iterator[None]:
             yield
-            self._shared.reset(places)
+            self._shared.reset(objects)
 
         return self._difference(first, self._from_start(forgetting)) is not None
 
@@ -147,17 +151,17 @@ class Examination:
         self.changed += (new := self._shared.changed({*self.changed}))
         self.warnings += class_state_warnings(self._code, new)
 
-    def _blame(self, place: MutableObject) -> str:
+    def _blame(self, shared: MutableObject) -> str:
         """Return the error message for a shared object, naming the line that first changes it."""
         self._shared.reset(self._shared.initial)
-        content, files = place.read(), {*self._shared.files.values()}
+        content, files = shared.read(), {*self._shared.files.values()}
         line: tuple[str, int] | None = None
         found: list[str] = []
 
         def on_line(frame: FrameType | None) -> None:
             nonlocal line
-            if not found and place.differs(content):
-                found.append(sharing_complaint(self._code, place.label_of_change(content), line))
+            if not found and shared.differs(content):
+                found.append(sharing_complaint(self._code, shared.label_of_change(content), line))
             line = (frame.f_code.co_filename, frame.f_lineno) if frame else None
 
         @contextmanager
@@ -167,7 +171,7 @@ class Examination:
             on_line(None)
 
         any(found for _ in self._steps(traced))
-        return found[0] if found else sharing_complaint(self._code, place.label, None)
+        return found[0] if found else sharing_complaint(self._code, shared.label, None)
 
     def _steps(
         self,
@@ -203,11 +207,12 @@ class Examination:
                 yield tick, step
 
     def _difference(self, first: Sequence[_Step], second: Iterator[_Step]) -> str | None:
-        for one, other in zip_longest(first, second, fillvalue=(0, "nothing")):
-            if _content(one) != _content(other) and _text(one[1]) != _text(other[1]):
+        for step, other in zip_longest(first, second, fillvalue=(0, "nothing")):
+            if _content(step) != _content(other) and _text(step[1]) != _text(other[1]):
                 return (
-                    f"{self._code.name} does not play the same run twice: at tick {one[0]} one run "
-                    f"has {shorten(_text(one[1]))}, the other {shorten(_text(other[1]))}; {ADVICE}"
+                    f"{self._code.name} does not play the same run twice: at tick {step[0]} "
+                    f"one run has {shorten(_text(step[1]))}, "
+                    f"the other {shorten(_text(other[1]))}; {ADVICE}"
                 )
         return None
 

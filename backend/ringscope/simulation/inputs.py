@@ -88,7 +88,7 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
         In a tie, the key that appears first is chosen.
         """
         timeline = [*course_timeline(self.scenario, self.seed), *self.scenario.timeline]
-        uses = Counter(one.key for one in timeline if isinstance(one, ClientOperation))
+        uses = Counter(action.key for action in timeline if isinstance(action, ClientOperation))
         return max(uses, key=uses.__getitem__, default=None)
 
     @cached_property
@@ -123,7 +123,9 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
 
     def truncated(self, tick: int) -> "RunInputs":
         """Return a copy that keeps only the injected actions whose tick is before `tick`."""
-        return replace(self, lines=tuple(str(one) for one in self.actions if one.tick < tick))
+        return replace(
+            self, lines=tuple(str(action) for action in self.actions if action.tick < tick)
+        )
 
     def lengthened(self, ticks: int) -> "RunInputs":
         """Return the inputs of the same run, extended if needed to last at least `ticks` ticks."""
@@ -186,5 +188,5 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
 
 
 def _highest_peer(scenario: Scenario, actions: Iterable[Action]) -> int:
-    joined = (one.peer for one in (*scenario.timeline, *actions) if isinstance(one, Join))
+    joined = (action.peer for action in (*scenario.timeline, *actions) if isinstance(action, Join))
     return max(scenario.peers, *joined, 0)

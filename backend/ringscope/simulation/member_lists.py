@@ -127,56 +127,56 @@ def run_ticks(
     """
     size = len(peers)
     first = now
-    facts[0] = told = 0
+    facts[0] = earlier_facts = 0
     rows, peers, senders = borrowed(rows), borrowed(peers), borrowed(senders)
     carried = borrowed(reports)
     while True:
         starts, messages = by_target(arriving, size)
-        said, said_before = rows[REPORT + now % 2], rows[REPORT + (now + 1) % 2]
+        reports_now, reports_before = rows[REPORT + now % 2], rows[REPORT + (now + 1) % 2]
         outbox[0] = received = 0
         for number in range(size):
-            own, report, before = peers[number], said[number], said_before[number]
-            own[RECEIVED] = 0
-            if own[STATE] == DOWN:
+            status, report, before = peers[number], reports_now[number], reports_before[number]
+            status[RECEIVED] = 0
+            if status[STATE] == DOWN:
                 continue
-            if own[RESTS]:
+            if status[RESTS]:
                 copy_into(report, before)  # Keep its last report, to compare with the next.
                 continue
-            mine = borrowed(messages)[starts[number] : starts[number + 1]]
-            own[RECEIVED] = len(mine)
-            received += len(mine)
-            outbox = ensure_capacity(outbox, len(mine) + 2 * size)
+            inbox = borrowed(messages)[starts[number] : starts[number + 1]]
+            status[RECEIVED] = len(inbox)
+            received += len(inbox)
+            outbox = ensure_capacity(outbox, len(inbox) + 2 * size)
             facts = ensure_capacity(facts, size)
-            was_joining = own[STATE] == JOINING
+            was_joining = status[STATE] == JOINING
             me = LocalView(
-                number, size, own, rows[HEARTBEAT, number], rows[LAST_SEEN, number], report
+                number, size, status, rows[HEARTBEAT, number], rows[LAST_SEEN, number], report
             )
             turn(
                 me,
                 now,
                 lists.MembershipConfig(*rules),
-                Inbox(mine, carried, senders),
+                Inbox(inbox, carried, senders),
                 borrowed(outbox),
             )
-            if own[SEEKS]:
+            if status[SEEKS]:
                 seek_group(me, now, borrowed(outbox))
-            starting = own[LAST_TURN] < own[SINCE]
+            starting = status[LAST_TURN] < status[SINCE]
             if starting or reports_differ(report, before):
                 diff_reports(number, starting, report, before, facts)
-            if was_joining and own[STATE] == MEMBER and has_at_most(report, 1):
+            if was_joining and status[STATE] == MEMBER and has_at_most(report, 1):
                 send(facts, JOINED, number, number)  # The peer has founded a new group.
-            own[LAST_TURN] = now
+            status[LAST_TURN] = now
         sent = outbox[1 : outbox[0] + 1]
         count = counts[now - first]
         count[0], count[1], count[2], count[3] = len(sent), received, 0, facts[0]
-        if now + 1 >= until or (alert and lists_changed(facts[told + 1 : facts[0] + 1])):
+        if now + 1 >= until or (alert and lists_changed(facts[earlier_facts + 1 : facts[0] + 1])):
             return now, outbox, facts
-        arriving, carried = sent, said
+        arriving, carried = sent, reports_now
         if len(effects):
             fates = np.empty(len(sent), np.int8)
             arriving = drop_messages(sent, now, MEMBERSHIP, effects, ends, fates)
             count[0], count[2] = len(arriving), len(sent) - len(arriving)
-        now, told = now + 1, facts[0]
+        now, earlier_facts = now + 1, facts[0]
 
 
 @kernel
@@ -261,10 +261,10 @@ def membership_events(first: int, facts: Codes, counts: Codes) -> dict[int, list
     observers, members = np.empty(len(facts), np.int64), np.empty(len(facts), np.int64)
     starts = np.zeros(KINDS * len(counts) + 1, np.int64)
     by_kind(facts, counts[:, 3], observers, members, starts)
-    for place in (starts[1:] > starts[:-1]).nonzero()[0].tolist():
-        ticks, kind = divmod(place, KINDS)
-        some = slice(starts.item(place), starts.item(place + 1))
-        event = _EVENTS[kind](first + ticks, _column(observers[some]), _column(members[some]))
+    for index in (starts[1:] > starts[:-1]).nonzero()[0].tolist():
+        ticks, kind = divmod(index, KINDS)
+        part = slice(starts.item(index), starts.item(index + 1))
+        event = _EVENTS[kind](first + ticks, _column(observers[part]), _column(members[part]))
         changes.setdefault(event.tick, []).append(event)
     return changes
 
@@ -278,18 +278,18 @@ def by_kind(facts: Codes, ends: Codes, observers: Codes, members: Codes, starts:
     tick and kind. This is faster than returning new arrays.
     """
     tick = 0
-    for place in range(len(facts)):
-        while place >= ends[tick]:
+    for index in range(len(facts)):
+        while index >= ends[tick]:
             tick += 1
-        starts[KINDS * tick + (facts[place] >> KIND_SHIFT) + 1] += 1
-    for place in range(KINDS * len(ends)):
-        starts[place + 1] += starts[place]
+        starts[KINDS * tick + (facts[index] >> KIND_SHIFT) + 1] += 1
+    for index in range(KINDS * len(ends)):
+        starts[index + 1] += starts[index]
     free = starts.copy()
     tick = 0
-    for place in range(len(facts)):
-        while place >= ends[tick]:
+    for index in range(len(facts)):
+        while index >= ends[tick]:
             tick += 1
-        fact = facts[place]
+        fact = facts[index]
         kind = KINDS * tick + (fact >> KIND_SHIFT)
         observers[free[kind]] = ((fact >> PEER_BITS) & PEER_MASK) + 1
         members[free[kind]] = (fact & PEER_MASK) + 1
@@ -622,9 +622,9 @@ def with_delayed(
     written = np.append(written, (last << PEER_BITS) | np.arange(peers))
     needed = np.flatnonzero(carries(held[CODE], held[SENT], written))
     later = np.empty((len(needed), reports.shape[1]), reports.dtype)
-    for place in range(len(needed)):
-        report = needed[place]
-        copy_into(later[place], rows[report] if report < kept else reports[report - kept])
+    for index in range(len(needed)):
+        report = needed[index]
+        copy_into(later[index], rows[report] if report < kept else reports[report - kept])
     return messages, carried, senders, written[needed], later
 
 
@@ -639,8 +639,8 @@ def index_delayed(messages: Codes, sent: Codes, last: int, written: Codes, peers
     for number in range(len(messages)):
         if sent[number] < last:
             source = (messages[number] >> PEER_BITS) & PEER_MASK
-            place = peers + np.searchsorted(written, (sent[number] << PEER_BITS) | source)
-            messages[number] += (place - source) << PEER_BITS
+            index = peers + np.searchsorted(written, (sent[number] << PEER_BITS) | source)
+            messages[number] += (index - source) << PEER_BITS
             found = True
     return found
 

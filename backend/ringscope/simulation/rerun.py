@@ -200,8 +200,8 @@ class Rerun:
 
     def ticks_with_timeout(self, ticks: int) -> Iterator[ComputedTick]:
         """Yield all ticks of a variant of the run in which `OPERATION_TIMEOUT` is `ticks`."""
-        same, scenario = self.new_cluster(), self.scenario.with_(operation_timeout=ticks)
-        return self._other_ticks(Cluster(scenario, seed=same.seed, actions=same.injected()))
+        original, scenario = self.new_cluster(), self.scenario.with_(operation_timeout=ticks)
+        return self._other_ticks(Cluster(scenario, seed=original.seed, actions=original.injected()))
 
     def ticks_with(self, others: Mapping[Action, Action]) -> Iterator[ComputedTick]:
         """Yield all ticks of a variant in which `others` maps actions to their replacements."""

@@ -73,7 +73,7 @@ class RunName:
     @property
     def files(self) -> list[Named]:
         """The files and folders that `source` and `node` refer to."""
-        return [one for one in (self.source, self.node) if isinstance(one, Named)]
+        return [source for source in (self.source, self.node) if isinstance(source, Named)]
 
     @cached_property
     def scenario(self) -> Scenario:
@@ -128,8 +128,8 @@ class RunName:
 
     def with_source(self, source: Source) -> "RunName":
         """Return a `RunName` for another scenario, with the same code and the same overrides."""
-        own = cast(Code, self.source) if self.is_node else None
-        other = replace(self, source=source, node=self.node or own)
+        source_code = cast(Code, self.source) if self.is_node else None
+        other = replace(self, source=source, node=self.node or source_code)
         # Reuse the loaded code, because the file may have changed since it was read.
         if isinstance(other.node, Named):
             vars(other)["_code"] = self.scenario.code
@@ -140,7 +140,7 @@ class RunName:
         from ringscope.scenario.with_node import course_scenarios
 
         tests = course_scenarios(cast("NodeCode", self.scenario.code))
-        return [self.with_source(shipped_scenario(one.name)) for one in tests]
+        return [self.with_source(shipped_scenario(test.name)) for test in tests]
 
     # --- commands -------------------------------------------------------------------------------
 
@@ -156,7 +156,7 @@ class RunName:
             "--rules": self.rules,
         }
         given = (word for pair in options.items() if pair[1] is not None for word in pair)
-        return [*(_word(one.source) for one in (self, *others)), *map(str, given)]
+        return [*(_word(name.source) for name in (self, *others)), *map(str, given)]
 
     def command(self, verb: str, *more: str, others: Sequence["RunName"] = ()) -> str:
         """Return the command line ``ringscope <verb> ...`` for this run, with `more` appended."""

@@ -211,7 +211,9 @@ def _places(group: MemberLists) -> Sequence[Sequence[float]] | None:
     if count * group.size > PLACES_SHOWN:
         return None
     peers = range(1, group.size + 1)
-    return [[round(place / FULL_CIRCLE, 4) for place in of_peer(peer, count)] for peer in peers]
+    return [
+        [round(position / FULL_CIRCLE, 4) for position in of_peer(peer, count)] for peer in peers
+    ]
 
 
 def _block(size: int) -> int:
@@ -233,16 +235,16 @@ def _read_lists(
     latest = max(now, 0)  # A filler for entries that must not be the oldest in their block.
     # A few rows at a time stay in the processor's cache, and their sums fit into a byte.
     for first in range(0, group.size, rows):
-        some = slice(first, first + rows)
-        seen = _by_own_clock(group.last_seen[some], behind[some])
+        chunk = slice(first, first + rows)
+        seen = _by_own_clock(group.last_seen[chunk], behind[chunk])
         own_entries = seen.reshape(-1)[first :: group.size + 1]
-        own_entries[:] = seen[down[some]] = ABSENT
+        own_entries[:] = seen[down[chunk]] = ABSENT
         listed = seen >= 0
         known_by += _column_sums(listed)
         suspected_by += _column_sums(listed & (seen < now - group.t_fail))
         if with_ages:
             own_entries[:] = latest
-            squares.append(_oldest(seen, down[some], latest, block))
+            squares.append(_oldest(seen, down[chunk], latest, block))
     ages = _ages(np.concatenate(squares), now) if with_ages else None
     return known_by.tolist(), suspected_by.tolist(), ages
 
@@ -298,16 +300,16 @@ def _repairs(keys: Sequence[KeyView], sent: MessageColumns) -> Sequence[Repair]:
     messages = zip(
         sent.keys, sent.sources, sent.targets, sent.transactions, sent.arrivals, strict=True
     )
-    own = [
-        (about, source, target)
-        for about, source, target, client, arrives in messages
-        if about and arrives and not client
+    background = [
+        (names, source, target)
+        for names, source, target, client, arrives in messages
+        if names and arrives and not client
     ]
-    by_name = {key.key: key for key in keys} if own else {}
+    by_name = {key.key: key for key in keys} if background else {}
     repairs = (
         Repair(name, source, target)
-        for about, source, target in own
-        for name in about
+        for names, source, target in background
+        for name in names
         if (key := by_name.get(name))
         and source in key.holders
         and target in key.replicas
@@ -316,15 +318,15 @@ def _repairs(keys: Sequence[KeyView], sent: MessageColumns) -> Sequence[Repair]:
     return tuple(dict.fromkeys(repairs))
 
 
-def _messages(one: MessageColumns, other: MessageColumns) -> MessageView:
-    every = max(1, -(-len(one.kinds) // GOSSIP_SHOWN))
+def _messages(gossip: MessageColumns, store: MessageColumns) -> MessageView:
+    every = max(1, -(-len(gossip.kinds) // GOSSIP_SHOWN))
     return MessageView(
-        one.kinds[::every] + other.kinds,
-        one.sources[::every] + other.sources,
-        one.targets[::every] + other.targets,
-        one.fates[::every] + other.fates,
+        gossip.kinds[::every] + store.kinds,
+        gossip.sources[::every] + store.sources,
+        gossip.targets[::every] + store.targets,
+        gossip.fates[::every] + store.fates,
         every,
-        len(one.kinds[::every]),
+        len(gossip.kinds[::every]),
     )
 
 

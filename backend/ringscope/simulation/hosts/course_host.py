@@ -75,7 +75,7 @@ class CourseHost(Host[NodeT]):
             for event in hold_events(now, "membership", arrival):
                 self.emit(event)
         awake = (is_up if resting is None else is_up & ~resting).nonzero()[0].tolist()
-        inboxes: dict[int, list[Any]] = {place + 1: [] for place in awake}
+        inboxes: dict[int, list[Any]] = {index + 1: [] for index in awake}
         network.fetching = [*inboxes] if self._has_course_buffer else ()
         for envelope in network.as_fetched(arriving):
             if envelope[1] in inboxes:

@@ -104,7 +104,7 @@ class CppHost(CourseHost[CppPeer]):
         self._events: list[AnyEvent] | None = None  # The current call's events, if it is watched.
         if code.operations:
             actions = (*course_driver.course_timeline(scenario, seed), *scenario.timeline)
-            code.prepare([one.key for one in actions if isinstance(one, ClientOperation)])
+            code.prepare([action.key for action in actions if isinstance(action, ClientOperation)])
         scenario.check_code()
         if self._options & wire.WITHOUT_MP1:
             code.check_takes_members()
@@ -116,7 +116,7 @@ class CppHost(CourseHost[CppPeer]):
         """Stop a peer. Its C++ objects are kept, because messages in flight may point into them."""
         super().stop(now, peer)
         self._crashes.append((wire.CRASH, peer, now, ()))
-        self.requests = [one for one in self.requests if one[0][1] != peer]
+        self.requests = [request for request in self.requests if request[0][1] != peer]
 
     def close(self) -> None:
         """Stop the child process that runs the peers."""
@@ -146,7 +146,9 @@ class CppHost(CourseHost[CppPeer]):
                 rings.append((wire.UPDATE_RING, peer, time, ()))
             if inbox:
                 received[peer - 1] = len(inbox)
-            calls.append((wire.RECEIVE_MP1, peer, time, [one[2].payload for one in inbox][::-1]))
+            calls.append(
+                (wire.RECEIVE_MP1, peer, time, [envelope[2].payload for envelope in inbox][::-1])
+            )
         calls += reversed(loops)
         self._make(now, calls + rings if now >= self._store_from else calls, inboxes)
         sent, self._gossip = self._gossip, []
@@ -167,7 +169,9 @@ class CppHost(CourseHost[CppPeer]):
         loops: list[wire.Call] = []
         for peer, inbox in inboxes.items():
             time = self.clock(peer)
-            calls.append((wire.RECEIVE_MP2, peer, time, [one[2].payload for one in inbox][::-1]))
+            calls.append(
+                (wire.RECEIVE_MP2, peer, time, [envelope[2].payload for envelope in inbox][::-1])
+            )
             loops.append((wire.CHECK_MESSAGES, peer, time, ()))
         calls += reversed(loops)
         operations = {}
@@ -217,8 +221,12 @@ class CppHost(CourseHost[CppPeer]):
         if self._process is None or self._is_closed or not is_there:
             return None
         call = wire.SHOW_MEMBER, peer, self.clock(peer), ()
-        answers = (one[1] for one in self._exchange(now, [call], False) if one[0] == wire.ANSWER)
-        return next((PeerVariables.of(one, self.nodes[peer - 1].table) for one in answers), None)
+        answers = (
+            record[1] for record in self._exchange(now, [call], False) if record[0] == wire.ANSWER
+        )
+        return next(
+            (PeerVariables.of(answer, self.nodes[peer - 1].table) for answer in answers), None
+        )
 
     # --- calls and their records ----------------------------------------------------------------
 
@@ -239,7 +247,7 @@ class CppHost(CourseHost[CppPeer]):
         if self._scale and (stop := self._watch.find_stop(now, calls, inboxes, records)):
             # The records of the last calls are incomplete, but a crash among them may explain why
             # the process was stopped.
-            records = [one for one in records if one[0] in (wire.CALL, wire.CRASHED)]
+            records = [record for record in records if record[0] in (wire.CALL, wire.CRASHED)]
         else:
             stop = None
         recent, posts = self.clients.recent, (self._gossip.append, self._post)
@@ -256,9 +264,9 @@ class CppHost(CourseHost[CppPeer]):
                 if is_watched:
                     watched[-1].sent.append(envelope)
             elif record[0] == wire.CALL:
-                _, number, place = record
+                _, number, index = record
                 step, peer, _, _ = calls[number]
-                handled = inboxes[peer][-1 - place] if place >= 0 else None
+                handled = inboxes[peer][-1 - index] if index >= 0 else None
                 transaction = handled[2].transaction if handled else 0
                 if operations and not handled:
                     transaction = operations.get(number, 0)
@@ -268,7 +276,7 @@ class CppHost(CourseHost[CppPeer]):
                 if is_watched:
                     self._events, name = [], wire.FUNCTIONS[step]
                     watched.append(
-                        CppCall(now, peer, name, transaction, handled, [], [], self._events, place)
+                        CppCall(now, peer, name, transaction, handled, [], [], self._events, index)
                     )
                 continue
             else:
@@ -314,7 +322,7 @@ class CppHost(CourseHost[CppPeer]):
             return []
 
     def _is_held(self, key: str) -> bool:
-        return any(key in one.copies and one.copies[key].value is not None for one in self.nodes)
+        return any(key in node.copies and node.copies[key].value is not None for node in self.nodes)
 
     # --- for the peers --------------------------------------------------------------------------
 

@@ -252,7 +252,7 @@ class Host(ABC, Generic[NodeT]):
 
     def running_peers(self) -> list[int]:
         """Return the numbers of the peers that are not down."""
-        return [place + 1 for place in (self.group.state != DOWN).nonzero()[0].tolist()]
+        return [index + 1 for index in (self.group.state != DOWN).nonzero()[0].tolist()]
 
     # --- clients and turns ----------------------------------------------------------------------
 
@@ -343,7 +343,7 @@ class Host(ABC, Generic[NodeT]):
     def record_handlers(self) -> None:
         """Start recording coverage for `called_handlers` and `taken_branches`."""
 
-    def record_stakes(self, at_stake: set[int]) -> None:
+    def record_stakes(self, exercised: set[int]) -> None:
         """Start adding the index of each exercised invariant to the set `exercised`.
 
         An invariant is exercised when a value that it reads changes. See `nodes.stakes`.

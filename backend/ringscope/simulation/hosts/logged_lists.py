@@ -28,9 +28,9 @@ class LoggedLists(NodeLists):
         Numbers in `members` that belong to no peer are ignored. If `has_joined` is True, a joining
         peer becomes a member even if its list is empty.
         """
-        listed = {one for one in members if 0 < one <= self.size and one != peer}
+        listed = {member for member in members if 0 < member <= self.size and member != peer}
         self._write(
-            now, peer, [now if one in listed else ABSENT for one in range(1, self.size + 1)]
+            now, peer, [now if member in listed else ABSENT for member in range(1, self.size + 1)]
         )
         events = [*self._changes(now, peer, listed, set())]
         if has_joined and self.state[peer - 1] == JOINING:  # Its list is still empty.

@@ -38,8 +38,8 @@ class ClaimChecker:
         #: check.
         self._eventualities: dict[Claim, bool | None] = dict.fromkeys(code.eventualities)
         claims = code.invariants + code.eventualities
-        self._with_extras = {one for one in claims if one.extras((), ())}
-        self._see_crashes = any(one.sees_crashes for one in claims)
+        self._with_extras = {claim for claim in claims if claim.extras((), ())}
+        self._see_crashes = any(claim.sees_crashes for claim in claims)
         self.crashed: list[Node] = []
         self.has_exempted_pause = False
 
@@ -66,8 +66,8 @@ class ClaimChecker:
         Returns an event for each newly violated invariant, and for each liveness condition whose
         value has changed.
         """
-        news: list[InvariantViolated | EventuallyChanged] = []
-        nodes = [one.node for one in running]
+        events: list[InvariantViolated | EventuallyChanged] = []
+        nodes = [runner.node for runner in running]
         for claim in self._invariants:
             if not (nodes or claim.sees_crashes):
                 continue
@@ -77,16 +77,16 @@ class ClaimChecker:
             if self._is_due_to_pause(now, claim, running, paused):
                 self.has_exempted_pause = True
             else:
-                self._invariants = [one for one in self._invariants if one is not claim]
-                news.append(InvariantViolated(now, claim.text, error))
+                self._invariants = [other for other in self._invariants if other is not claim]
+                events.append(InvariantViolated(now, claim.text, error))
         for number, (claim, was_true) in enumerate(self._eventualities.items() if nodes else ()):
             error = self._refute(claim, nodes, paused, False)
             if (error is None) != was_true:
                 self._eventualities[claim] = error is None
-                news.append(EventuallyChanged(now, number, error is None, error or ""))
-        for one in running:
-            one.forget_reads()
-        return news
+                events.append(EventuallyChanged(now, number, error is None, error or ""))
+        for runner in running:
+            runner.forget_reads()
+        return events
 
     def _is_due_to_pause(
         self, now: int, claim: Claim, running: Sequence[NodeRunner], paused: Collection[int]
@@ -98,7 +98,7 @@ class ClaimChecker:
         """
         if not paused or claim.sees_pauses:
             return False
-        awake = [one.node for one in without_overdue(now, running, paused)]
+        awake = [runner.node for runner in without_overdue(now, running, paused)]
         return not awake or self._refute(claim, awake, paused, is_invariant=True) is None
 
     def _refute(
@@ -126,7 +126,7 @@ class WatchedClaims(ClaimChecker):
         self, now: int, running: Sequence[NodeRunner], paused: Collection[int]
     ) -> list[InvariantViolated | EventuallyChanged]:
         """Take a fingerprint of each node to detect modifications, then evaluate the conditions."""
-        self._before = {} if self.culprit else {one: one.fingerprint() for one in running}
+        self._before = {} if self.culprit else {runner: runner.fingerprint() for runner in running}
         return super().check(now, running, paused)
 
     def _refute(
@@ -143,7 +143,9 @@ def without_overdue(
     now: int, running: Sequence[NodeRunner], paused: Collection[int]
 ) -> list[NodeRunner]:
     """Return the runners in `running`, except for paused peers that have an overdue timer."""
-    return [one for one in running if one.node.id not in paused or not one.is_overdue(now)]
+    return [
+        runner for runner in running if runner.node.id not in paused or not runner.is_overdue(now)
+    ]
 
 
 def refute(

@@ -99,8 +99,8 @@ class NodeHost(LocalHost[NodeRunner]):
     @classmethod
     def new_lean_network(cls, scenario: Scenario) -> EmulNet:
         """Create the faster `SmallNet`, unless a built-in membership protocol is in use."""
-        is_alone = scenario.membership == "NODE"  # Then no built-in protocol sends messages.
-        return SmallNet(scenario.peers) if is_alone else cls.new_network(scenario)
+        has_no_protocol = scenario.membership == "NODE"  # Then no built-in protocol sends messages.
+        return SmallNet(scenario.peers) if has_no_protocol else cls.new_network(scenario)
 
     def _new_node(self, now: int, peer: int, had_disk: bool = False) -> NodeRunner:
         if peer not in self.peers:
@@ -153,21 +153,21 @@ class NodeHost(LocalHost[NodeRunner]):
             return self._recorded_turns(now, inboxes, self._branches)
         if not self.reports_prints:
             return super().turns(now, inboxes)
-        alarms = []
+        wake_ups = []
         for peer, inbox in inboxes.items():
             with reporting_prints(now, peer, self.emit):
-                alarms += super().turns(now, {peer: inbox})
-        return alarms
+                wake_ups += super().turns(now, {peer: inbox})
+        return wake_ups
 
     def _recorded_turns(
         self, now: int, inboxes: Mapping[int, Inbox], branches: Mapping[int, set[int]]
     ) -> list[tuple[int, int]]:
-        nodes, ring, alarms = self.nodes, self.group.ring, []
+        nodes, ring, wake_ups = self.nodes, self.group.ring, []
         for peer, inbox in inboxes.items():
             RECORDER.add = branches[peer].add
-            alarms.append((peer, nodes[peer - 1].turn(now, inbox, ring(peer - 1))))
+            wake_ups.append((peer, nodes[peer - 1].turn(now, inbox, ring(peer - 1))))
         RECORDER.add = branches[0].add
-        return alarms
+        return wake_ups
 
     def attributes(self) -> list[dict[str, str]]:
         """Return one dict per peer, which maps the node's attribute names to shortened values."""
@@ -185,9 +185,9 @@ class NodeHost(LocalHost[NodeRunner]):
         """Start recording coverage for `called_handlers` and `taken_branches`."""
         self.called, self._branches = set(), defaultdict(set)
 
-    def record_stakes(self, at_stake: set[int]) -> None:
+    def record_stakes(self, exercised: set[int]) -> None:
         """Start adding to `exercised` the index of each invariant that reads a changing value."""
-        self._stakes, self._records_stakes = Stakes(self.code, at_stake), True
+        self._stakes, self._records_stakes = Stakes(self.code, exercised), True
 
     def has_exempted_pause(self) -> bool:
         """Return whether an invariant has held only because a paused peer was left out of it."""
@@ -200,7 +200,7 @@ class NodeHost(LocalHost[NodeRunner]):
     def called_handlers(self) -> Sequence[str]:
         """Return the names of the user's handlers that were called since `record_handlers`."""
         members, called = self.code.members.items(), self.called or ()
-        return [name for name, one in members if callable(one) and one in called]
+        return [name for name, member in members if callable(member) and member in called]
 
     def disks_for_hash(self) -> object:
         """Return `disks` as text, since a node may put any object there."""
@@ -214,7 +214,7 @@ class NodeHost(LocalHost[NodeRunner]):
         if self.clients.recent:
             self.clients.expire(now)
         if (claims := self.claims) and (
-            (running := [one for one in self.nodes if one.is_running]) or claims.crashed
+            (running := [runner for runner in self.nodes if runner.is_running]) or claims.crashed
         ):
             paused = self._resting(now)
             for event in claims.check(now, running, paused):

@@ -88,11 +88,11 @@ class ProgramHost(NodeHost):
 
         The runners report printed output themselves.
         """
-        alarms = []
+        wake_ups = []
         for peer, inbox in inboxes.items():
             runner = self.answering.get(peer) or self.nodes[peer - 1]
-            alarms.append((peer, runner.turn(now, inbox, None)))
-        return alarms
+            wake_ups.append((peer, runner.turn(now, inbox, None)))
+        return wake_ups
 
     def end_tick(self, now: int) -> Sequence[int]:
         """Report the bytes sent in this tick, and return the peers that have failed or exited.
