@@ -1,1 +1,6 @@
-"""Layer 2 as users write it: the class `Node`, where its code comes from, and how it is run."""
+"""Run protocols that users write themselves. These peers replace the built-in ones in layer 2.
+
+Start with `node`, which defines the base class `Node`, and `runner`, which calls its handlers.
+`loading` turns the user's files into a `NodeCode`, `inspection` analyses that code, and `branches`
+measures its coverage. `programs` and `cpp` run ordinary Python programs and C++ solutions as peers.
+"""

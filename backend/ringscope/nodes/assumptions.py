@@ -1,4 +1,4 @@
-"""The system model that a node is written for: its `Assumptions`, and when it has to recover."""
+"""The fault model of a node: which faults it is written for, and how soon it must recover."""
 
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, fields, replace
@@ -9,24 +9,24 @@ from ringscope.phrasing import peer_set, pluralize, verb
 
 @dataclass(frozen=True, kw_only=True, repr=False)
 class Assumptions:
-    """What a node assumes about its world; write `assumes = rs.Assumptions(...)` in its class.
+    """The faults that a node is written for. Set `assumes = rs.Assumptions(...)` in its class.
 
-    Whatever is left out may happen.  The failure search stays within the assumptions, and a run
-    that leaves them says so and blames the node for nothing from then on.
+    By default, every fault may happen. The failure search stays within the assumptions. A run that
+    breaks an assumption reports this, and does not blame the node for anything that happens later.
 
     Attributes:
-        loss: False: no message to a running peer is lost, so no link is cut either.
-        duplication: False: no message arrives twice.
-        reordering: False: the messages from one peer to another arrive in the order of sending.
-        delay: The most ticks by which a message is late, or for which a peer stands still.
-        crashes: The most peers that are down after a crash at one time: a number, or `"minority"`.
-        power_cuts: False: only a program's process crashes, as by `KILL`, and not its machine.
-        restarts: False: a peer that has crashed stays down.
-        partial_steps: False: steps are atomic, so no peer crashes in the middle of a handler.
-        skew: The most ticks by which a clock is wrong.
-        peers: The size of the group, or its least and most size; the most may be None.
-        reliable: The numbers of the peers that never crash or leave, such as `[1]`.  They may
-            still be slow or cut off.
+        loss: If False, no message to a running peer is lost, so no link is cut either.
+        duplication: If False, no message arrives twice.
+        reordering: If False, messages from one peer to another arrive in the order they were sent.
+        delay: The maximum number of ticks that a message is late or a peer is paused.
+        crashes: The maximum number of crashed peers that are down at once, or `"minority"`.
+        power_cuts: If False, only a program's process crashes, as with `KILL`, never its machine.
+        restarts: If False, a peer that has crashed stays down.
+        partial_steps: If False, handlers are atomic, so no peer crashes in the middle of one.
+        skew: The maximum number of ticks by which a clock is wrong.
+        peers: The size of the group, or a pair (minimum, maximum). The maximum may be None.
+        reliable: The peers that never crash or leave, such as `[1]`. They may still be slow or cut
+            off from the others.
     """
 
     loss: bool = True
@@ -45,7 +45,7 @@ class Assumptions:
         for name, value in vars(self).items():
             if expected := _expected(name, value):
                 raise ValueError(f"the assumption {name} must be {expected}, not {value!r}")
-        # Assumptions are keys of caches, so they cannot hold the author's list.
+        # Assumptions are used as cache keys, so the user's list has to become a tuple.
         object.__setattr__(self, "reliable", tuple(sorted({*self.reliable})))
 
     def __repr__(self) -> str:
@@ -55,29 +55,29 @@ class Assumptions:
 
     @property
     def declared(self) -> list[str]:
-        """The names of the assumptions that rule something out."""
+        """The names of the assumptions that differ from their defaults."""
         return [one.name for one in fields(self) if getattr(self, one.name) != one.default]
 
     def without(self, names: Collection[str]) -> "Assumptions":
-        """Return the same without the assumptions of these names."""
+        """Return a copy in which the named assumptions are reset to their defaults."""
         dropped: dict[str, Any] = {
             one.name: one.default for one in fields(self) if one.name in names
         }
         return replace(self, **dropped)
 
     def most_crashed(self, peers: int) -> int:
-        """Return how many of so many peers may be down after a crash at one time."""
+        """Return how many crashed peers may be down at once in a group of size `peers`."""
         if self.crashes is None:
             return peers
         return (peers - 1) // 2 if self.crashes == "minority" else self.crashes
 
     def nearest_size(self, peers: int) -> int:
-        """Return the size of a group within the assumptions that is closest to `peers`."""
+        """Return the allowed group size that is closest to `peers`."""
         least, most = self._sizes
         return max(least, min(peers, most or peers))
 
     def describe(self, name: str) -> str:
-        """Return one of the `declared` assumptions as a clause, such as "no message is lost"."""
+        """Return the declared assumption `name` in words, such as "no message is lost"."""
         match name:
             case "delay" if self.delay:
                 return f"no message or peer is more than {pluralize(self.delay, 'tick')} late"
@@ -105,7 +105,7 @@ class Assumptions:
         return self.peers or (1, None)
 
 
-#: The names of all assumptions, in the order in which sentences list them.
+#: The names of all assumptions, in the order in which messages list them.
 ASSUMPTION_NAMES = tuple(one.name for one in fields(Assumptions))
 
 _NEVER = {
@@ -122,13 +122,13 @@ _NEVER = {
 
 
 def choose_crash(assumed: Assumptions, peers: int) -> int | None:
-    """Return the peer that crashes in a default scenario; None if no peer may crash."""
+    """Return the peer to crash in a default scenario, or None if no peer may crash."""
     mortal = [peer for peer in range(1, peers + 1) if peer not in assumed.reliable]
     return mortal[:4][-1] if mortal and assumed.most_crashed(peers) else None
 
 
 def _expected(name: str, value: Any) -> str:
-    """Return what an assumption has to be; empty if `value` is that."""
+    """Describe the valid values of the assumption `name`, or return "" if `value` is valid."""
 
     def is_from(number: object, least: int) -> bool:
         return type(number) is int and number >= least
@@ -159,11 +159,17 @@ def assumptions_of(
     is_used: Callable[[str], bool],
     notes: list[str],
 ) -> Assumptions:
-    """Return what the class `name` with these `members` declares.
+    """Return the assumptions that a node class declares, or the defaults if it has none.
 
-    Only an `Assumptions` declares anything, so any other `assumes` stays the author's.
-    beside: the globals of its file.  is_used: whether its code uses a name.
-    notes: gets a sentence about what only looks like a declaration.
+    Only an instance of `Assumptions` counts, so a class may use the name `assumes` for other
+    things.
+
+    Args:
+        name: The name of the node, for warnings.
+        members: The attributes and methods of the class.
+        module_globals: The globals of the file that defines the class.
+        is_used: Returns whether the code of the class uses a given name.
+        notes: A warning is appended if something looks like a declaration but has no effect.
     """
     found = [one for one in (members.get("assumes"), *members.values()) if type(one) is Assumptions]
     if found:
@@ -182,14 +188,14 @@ def assumptions_of(
 
 
 class Recovery(NamedTuple):
-    """When the nodes have to recover; see `Node.tolerates` and `Node.recovers_within`.
+    """When the nodes have to recover from faults. See `Node.tolerates` and `Node.recovers_within`.
 
     Attributes:
-        tolerates: How many peers may be down meanwhile: a number, or `"minority"`.
-        ticks: The time to recover; None for the default.
-        is_measured: Whether `ticks` comes from a trial run, and not from the author.
-        is_strict: Whether the nodes also have to stay recovered.  This is false for C++, and in
-            runs with rules before `STRICT_RECOVERY`.
+        tolerates: How many peers may be down while the others recover: a number, or `"minority"`.
+        ticks: The time allowed for recovery, or None for the default.
+        is_measured: Whether `ticks` was measured in a trial run instead of declared by the user.
+        is_strict: Whether the nodes also have to stay recovered. This is False for C++, and in runs
+            with rules before `STRICT_RECOVERY`.
     """
 
     tolerates: int | str = 0
@@ -199,15 +205,15 @@ class Recovery(NamedTuple):
 
     @property
     def has_hard_deadline(self) -> bool:
-        """Whether a missed deadline stays a violation, because the author has declared it."""
+        """Whether missing the user's deadline is a violation even if the nodes recover later."""
         return self.is_strict and self.ticks is not None and not self.is_measured
 
     @property
     def is_for_one_size(self) -> bool:
-        """Whether it names a number of peers, which says nothing about a smaller group."""
+        """Whether `tolerates` is a positive number, which may not hold for a smaller group."""
         return isinstance(self.tolerates, int) and self.tolerates > 0
 
     def may_be_down(self, peers: int) -> int:
-        """Return how many of so many peers may be down; one has to run."""
+        """Return how many peers may be down in a group of size `peers`. At least one must run."""
         most = self.tolerates if isinstance(self.tolerates, int) else (peers - 1) // 2
         return min(most, peers - 1)

@@ -1,4 +1,4 @@
-"""The attributes of a node: as they are shown, and their changes as events."""
+"""List the attributes of a node for display, and detect when they change."""
 
 from collections.abc import Sized
 from typing import Any
@@ -9,12 +9,12 @@ from ringscope.nodes.values import as_text, short_text
 
 _SCALARS = frozenset({str, int, bool, float, type(None)})
 _CONTAINERS = (list, dict, set)
-#: Larger numbers are not exact in JSON.
+#: Numbers from this size on are not exact in JSON, so they are sent as text.
 _MAX_NUMBER = 2**53
 
 
 def attributes_of(node: Node) -> dict[str, Any]:
-    """Return the public attributes that the author gave to `node`, then the entries of its disk."""
+    """Return the user's public attributes of `node`, followed by the entries of its disk."""
     own = vars(node).items()
     found = {name: one for name, one in own if name[0].islower() and name not in Node.__slots__}
     for key, value in node.disk.items():
@@ -23,16 +23,16 @@ def attributes_of(node: Node) -> dict[str, Any]:
 
 
 class AttributeWatcher:
-    """Finds the attributes of a node that have changed; of a container, only its size counts."""
+    """Detects changes to the attributes of one node. For a container, only the size is compared."""
 
     def __init__(self) -> None:
         self._fingerprint: list[object] = []
         self._values: dict[str, AttributeValue] = {}
 
     def changes(self, node: Node) -> dict[str, AttributeValue]:
-        """Return what is new since the last call; None for an attribute that is gone."""
+        """Return the attributes that changed since the last call. A deleted one maps to None."""
         disk, values = node.disk, node.__dict__.values()
-        # Most turns change nothing, and this list shows that without describing any value.
+        # Most turns change nothing. This list detects that without converting every value to text.
         fingerprint = [
             one
             if type(one) in _SCALARS

@@ -1,4 +1,9 @@
-"""What the author of a node claims about all nodes together: always, or eventually."""
+"""Find the invariants and liveness conditions of a node class. Both are called *claims* here.
+
+A claim is a static method that takes all running nodes. The prefix of its name selects the property
+that checks it, "invariant" or "eventually". If a function is almost a claim, for example because
+its name is misspelt, this module suggests a fix, so that it is not silently ignored.
+"""
 
 import re
 from collections import defaultdict
@@ -19,40 +24,45 @@ from ringscope.workloads.vacuous import can_fail, returns_only
 #: again.  Plain `eventually` does not say which of the two is meant.
 LivenessForm: TypeAlias = Literal["eventually", "eventually_always", "always_eventually"]
 
-#: The results with which an invariant holds.
+#: The return values which mean that an invariant holds.
 _TRUE = (True, None)
-#: Words of other tools, by which a function of `nodes` seems to be a claim.
+#: Words that other tools use for claims. A static method of `nodes` with such a word in its name is
+#: probably meant to be a claim.
 _SYNONYMS = {"invariant": {"inv", "always", "safety", "safe"}, "eventually": {"liveness"}}
 
 
 class Claim(NamedTuple):
-    """A sentence, and the `function` that gets the running nodes and returns whether it is true."""
+    """An invariant or liveness condition.
+
+    `function` takes the running nodes and returns whether the condition holds. `text` is its
+    docstring, or its name if it has no docstring.
+    """
 
     text: str
     function: Callable[..., object]
 
     @property
     def only_asserts(self) -> bool:
-        """Whether the function never has a result, so that it is true unless it raises."""
+        """Whether the function always returns None, so that it can only fail by raising."""
         return _returns_nothing(self.function)
 
     @property
     def sees_pauses(self) -> bool:
-        """Whether the function has a parameter `paused`, and so judges paused peers itself."""
+        """Whether the function takes a `paused` argument, and so handles paused peers itself."""
         return "paused" in _asked_for(self.function)
 
     @property
     def sees_crashes(self) -> bool:
-        """Whether the function has a parameter `crashed`, for the nodes as they crashed."""
+        """Whether the function takes a `crashed` argument, with the nodes as they crashed."""
         return "crashed" in _asked_for(self.function)
 
     def extras(self, paused: Iterable[int], crashed: Iterable[Node]) -> dict[str, Any]:
-        """Return the arguments that the function takes besides the running nodes."""
+        """Return the keyword arguments `paused` and `crashed`, if the function requires them."""
         names = _asked_for(self.function)
         return {name: {*paused} if name == "paused" else [*crashed] for name in names}
 
 
-@lru_cache(maxsize=64)  # each run asks
+@lru_cache(maxsize=64)  # Every run calls this.
 def _asked_for(function: Callable[..., object]) -> tuple[str, ...]:
     later = [*signature(function).parameters.values()][1:]
     needed = (one.name for one in later if one.default is Parameter.empty)
@@ -63,9 +73,10 @@ class Claims(NamedTuple):
     """The invariants and liveness conditions of a class.
 
     Attributes:
-        flawed: By property, how to fix each function that is nearly a claim.
-        forms: The form of each of the `eventualities`.
-        helpers: The functions that look like conditions, but are called by the node's own code.
+        flawed: Maps "invariant" or "eventually" to advice on how to fix the faulty claims.
+        forms: The form of each liveness condition in `eventualities`.
+        helpers: Functions that are named like conditions, but are skipped because the node calls
+            them.
     """
 
     invariants: list[Claim]
@@ -82,13 +93,17 @@ def claims_of(
     beside: Mapping[str, Any],
     source: ClassSource,
 ) -> Claims:
-    """Return the claims of a class with these `members`; `beside`: the globals of its file."""
+    """Collect the invariants and liveness conditions of a node class, and advice on faulty ones.
+
+    `members` has the attributes and methods of the class. `module_globals` is searched for
+    conditions that were defined outside the class by mistake.
+    """
     found: dict[str, list[Claim]] = {"invariant": [], "eventually": []}
     cures: dict[str, list[str]] = defaultdict(list)
     codes, forms, helpers = mentions.codes, list[LivenessForm](), list[str]()
     for name, member in members.items():
         function = getattr(cls, name, None)
-        is_helper = mentions.has_name(name)  # the node's own code uses it
+        is_helper = mentions.has_name(name)  # The node's own code uses this name.
         if not (isroutine(function) or isinstance(member, property)):
             kind = _kind_by_prefix(name)
             if kind and member is not None and not is_helper:
@@ -128,7 +143,7 @@ def claims_of(
 
 
 def _kind_by_prefix(name: str) -> str:
-    """Return the property that checks a function with this name; empty if there is none."""
+    """Return "invariant" or "eventually" according to the prefix of `name`, or "" for neither."""
     if name.startswith(("eventually", "always_eventually")):
         return "eventually"
     return "invariant" if name.startswith("invariant") else ""
@@ -141,8 +156,10 @@ def _liveness_form(name: str) -> LivenessForm:
 
 
 def _meant_as(name: str, member: Any) -> str:
-    """Return the property whose claim a function seems to be by its name; empty: none."""
-    if name == "promise":  # the name of release 0.8; a plain method is none, as in Paxos
+    """Guess from its name whether a function is an "invariant", "eventually" or neither ("")."""
+    # Release 0.8 called the invariant `promise`. An ordinary method of that name, as in Paxos, is
+    # not one.
+    if name == "promise":
         return "invariant" if _is_static(member) else ""
     if name.startswith(("on_", "__")):
         return ""
@@ -162,7 +179,7 @@ def _form(name: str) -> str:
 
 
 def _cure(kind: str, name: str, member: object, function: Any) -> str:
-    """Return what to change so that a function is checked as a claim; empty: nothing."""
+    """Return advice on how to make `function` a valid claim, or "" if it is valid already."""
     is_named = _kind_by_prefix(name) == kind or name == "promise"
     form = _form(name if is_named else kind)
     if isinstance(member, property) or (_first(function) == "self" and not _is_static(member)):
@@ -179,10 +196,10 @@ def _first(function: Any) -> str:
 
 
 def recovery_of(name: str, members: Mapping[str, Any], notes: list[str]) -> Recovery:
-    """Return what the class `name` says about its recovery.
+    """Read `tolerates` and `recovers_within` from the `members` of the class called `name`.
 
-    notes: gets a sentence for each value that makes no sense; a node for release 0.8 may mean
-    something else by it, and has to run.
+    An invalid value is ignored, and a warning is appended to `notes`. It is not an error, because a
+    node written for release 0.8 may use these names for something else.
     """
     plain = {key: one for key, one in members.items() if not hasattr(one, "__get__")}
     tolerates, ticks = plain.get("tolerates", 0), plain.get("recovers_within")
@@ -205,7 +222,7 @@ def _claim(cls: type[Node], name: str) -> Claim:
     return Claim(" ".join((getdoc(function) or name).split()), function)
 
 
-@lru_cache(maxsize=64)  # it is asked after every tick
+@lru_cache(maxsize=64)  # This is called after every tick.
 def _returns_nothing(function: Callable[..., object]) -> bool:
     return returns_only(function, [None])
 

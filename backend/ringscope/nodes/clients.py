@@ -1,4 +1,7 @@
-"""The clients of users' nodes.  They are outside the network: any peer can answer them at once."""
+"""Track the client operations that are sent to a user's nodes.
+
+Clients are outside the simulated network, so any peer can answer them without delay.
+"""
 
 from collections.abc import Collection
 from contextlib import suppress
@@ -13,10 +16,11 @@ from ringscope.workloads.declared import DeclaredWorkload
 
 
 class ClientCall(msgspec.Struct):
-    """A client operation.
+    """A client operation and its progress.
 
-    value: to be written, else None.
-    answers: by peer whose `store` was used for it, whether its part succeeded.
+    Attributes:
+        value: The value to write, or None if the operation writes no value.
+        answers: For each peer that used its `store` for the operation, whether its part succeeded.
     """
 
     started: OperationStarted
@@ -25,17 +29,21 @@ class ClientCall(msgspec.Struct):
 
     @property
     def version(self) -> Version:
-        """The version of the copies that are written for it."""
+        """The version of the copies that this operation writes."""
         return self.started.tick, self.started.transaction, self.started.coordinator
 
 
 class NodeClients:
-    """The operations of a run.
+    """Tracks the client operations of one run, and emits their start and end events.
 
-    pending: those without an outcome yet, by transaction.
-    recent: those younger than the timeout, since a replica may do its part after the answer.
-    writes: by key and value (None: a delete), the last operation that was to write it.
-    late: those that have timed out, and are still without an answer, if their kind is `waiting`.
+    Attributes:
+        pending: The operations that have no outcome yet, by transaction number.
+        recent: The operations younger than the timeout, including finished ones, because a replica
+            may do its part after the client got the answer.
+        writes: Maps (key, value) to the last operation that tried to write it. A delete has the
+            value None.
+        late: Operations that timed out and may still be answered. Only the kinds in `waiting`, such
+            as taking a lock, are kept here.
     """
 
     def __init__(
@@ -54,7 +62,7 @@ class NodeClients:
         self._timeout, self._emit = timeout, emit
 
     def start(self, started: OperationStarted, value: str | None) -> ClientCall:
-        """Record and report a new operation."""
+        """Record a new operation and emit its `started` event."""
         self.count = started.transaction
         call = self.pending[self.count] = self.recent[self.count] = ClientCall(started, value)
         if self._workload:
@@ -65,7 +73,7 @@ class NodeClients:
         return call
 
     def end(self, now: int, transaction: int, outcome: Outcome, read: str | None = None) -> None:
-        """Report the outcome of an operation; only the first one counts."""
+        """Emit the outcome of an operation. Do nothing if the operation has already ended."""
         if call := self.pending.pop(transaction, None):
             one, answers = call.started, call.answers.values()
             value = call.value if one.writes and not one.request else read
@@ -79,14 +87,15 @@ class NodeClients:
                 self.late[transaction] = call
 
     def answer_late(self, now: int, transaction: int, outcome: Outcome, value: object) -> None:
-        """Report the answer to one of those that are `late`, which no client gets."""
+        """Emit the answer to a timed-out operation in `late`. The client does not receive it."""
         if self.late.pop(transaction).started.reads and value is None:
             outcome = "failure"
-        with suppress(TypeError, RecursionError):  # so a value that is no JSON does no harm
+        # A value that is not JSON must not crash the node.
+        with suppress(TypeError, RecursionError):
             self._emit(OperationAnsweredLate(now, transaction, outcome, answer_text(value)))
 
     def waiting_at(self, peer: int) -> list[int]:
-        """Return the pending operations that were sent to `peer`."""
+        """Return the transaction numbers of the pending operations that were sent to `peer`."""
         return [number for number, one in self.pending.items() if one.started.coordinator == peer]
 
     def expire(self, now: int) -> None:

@@ -1,4 +1,8 @@
-"""The constants of a node's class, which a scenario may set, and what follows from other values."""
+"""Find the constants of a node class that a scenario may override.
+
+A class may compute one constant from others, as in `T_CLEANUP = 2 * T_FAIL`. Such a *formula* is
+read from the source, so that it can be evaluated again with the scenario's values.
+"""
 
 import ast
 from collections.abc import Callable, Iterator, Mapping
@@ -14,16 +18,19 @@ ConstantValue: TypeAlias = bool | int | float | str
 
 _NAME = lazy_pattern(r"[A-Z][A-Z0-9_]*")
 WORD = lazy_pattern(r"[\w.+-]{1,40}")
-#: All that a formula may call; so it gives the same value in every process.
+#: The only functions that a formula may call, so that it has the same value in every process.
 _ARITHMETIC = {"__builtins__": {one.__name__: one for one in (abs, float, int, max, min, round)}}
 
 
 class Constant(NamedTuple):
-    """A name in capitals to which the class gives a number, a flag or a word.
+    """An upper-case class attribute whose value is a number, a boolean or a single word.
 
-    meaning: the comment on its line.  choices: the words of its `Literal`, if it has one.
-    bypass: file and line of code that takes its value from the class, where no setting reaches.
-    is_read: some code may depend on it.
+    Attributes:
+        meaning: The comment on the line that defines it.
+        choices: The allowed words, if it is annotated with `Literal`.
+        bypass: The "file:line" of code that would ignore an override because it reads the value
+            from the class, such as a default argument. Empty if there is none.
+        is_read: Whether any code may depend on the value.
     """
 
     name: str
@@ -35,7 +42,7 @@ class Constant(NamedTuple):
 
 
 class _Statement(NamedTuple):
-    """A statement of the node's classes; target: the one name that it assigns, if any."""
+    """A statement in a class body. `target` is the single name that it assigns, or ""."""
 
     file: str
     tree: ast.stmt
@@ -44,7 +51,10 @@ class _Statement(NamedTuple):
 
 
 class NodeConstants(dict[str, Constant]):
-    """Those of one class by name.  words: the single words among the strings of its source."""
+    """The constants of one node class, by name.
+
+    `words` holds the string literals in the source that consist of a single word.
+    """
 
     def __init__(self) -> None:
         self.words: set[str] = set()
@@ -52,7 +62,7 @@ class NodeConstants(dict[str, Constant]):
         self._formulas: dict[str, ast.expr] = {}
 
     def only(self, is_wanted: Callable[[Constant], bool]) -> "NodeConstants":
-        """Return some of them; the formulas of the others still follow these."""
+        """Return a copy with only the wanted constants. The copy keeps all formulas."""
         some = NodeConstants()
         vars(some).update(vars(self))
         some.update((name, one) for name, one in self.items() if is_wanted(one))
@@ -67,9 +77,13 @@ class NodeConstants(dict[str, Constant]):
         file_name: Callable[[str], str],
         is_named: Callable[[str], bool],
     ) -> "NodeConstants":
-        """Return those of the class `node`, which has these `members`.
+        """Find the constants of the class `node`.
 
-        texts: its source by path, as far as it is known.  is_named: whether its methods name this.
+        Args:
+            members: The attributes and methods of the class.
+            texts: The known source texts, by path.
+            file_name: Converts a path to the name that messages show.
+            is_named: Returns whether the methods of the class use a given name.
         """
         self = cls()
         self._values = {name: one for name, one in members.items() if _NAME.fullmatch(name)}
@@ -101,9 +115,9 @@ class NodeConstants(dict[str, Constant]):
         return self
 
     def changes(self, given: Mapping[str, ConstantValue]) -> dict[str, Any]:
-        """Return the values that differ from the class's, with those that it computes from these.
+        """Apply the overrides in `given`, recompute the formulas, and return the changed values.
 
-        Raises `ValueError` with a clause if a formula fails.
+        Raises `ValueError` if a formula fails.
         """
         if not given:
             return {}
@@ -118,20 +132,20 @@ class NodeConstants(dict[str, Constant]):
         return {name: values[name] for name in sorted(changed)}
 
     def _follow(self, statement: _Statement) -> bool:
-        """Note a statement such as `T_CLEANUP = 2 * T_FAIL`; return whether it is one."""
+        """Record `statement` if it is a formula like `B = 2 * A`, and return whether it is."""
         formula = getattr(statement.tree, "value", None)
         if not formula or statement.target not in self._values:
             return False
-        with suppress(Exception):  # it needs more than the constants
+        with suppress(Exception):  # The formula may need more than the constants.
             value, known = _evaluate(formula, self._values), self._values[statement.target]
-            is_fixed = not own_copies({"": value})  # a list would be shared by all peers
+            is_fixed = not own_copies({"": value})  # A list would be shared by all peers.
             if is_fixed and value == known and any(_names_at_definition(formula)):
                 self._formulas[statement.target] = formula
         return statement.target in self._formulas
 
 
 def _is_setting(name: str, value: object) -> bool:
-    if isinstance(value, str):  # `LEADER = "leader"` only names a state
+    if isinstance(value, str):  # `LEADER = "leader"` only names a state.
         return type(value) is str and bool(WORD.fullmatch(value)) and folded(value) != folded(name)
     return type(value) in (bool, int, float) and value == value
 
@@ -143,7 +157,7 @@ def _evaluate(formula: ast.expr, values: Mapping[str, Any]) -> Any:
 def _parse(texts: Mapping[str, str]) -> dict[str, ast.Module]:
     trees = {}
     for file, text in texts.items():
-        with suppress(SyntaxError):  # a cell of a notebook may have more than Python
+        with suppress(SyntaxError):  # A notebook cell may contain syntax that is not Python.
             trees[file] = ast.parse(text)
     return trees
 
@@ -151,7 +165,7 @@ def _parse(texts: Mapping[str, str]) -> dict[str, ast.Module]:
 def _statements(
     cls: type, trees: Mapping[str, ast.Module], texts: Mapping[str, str]
 ) -> Iterator[_Statement]:
-    """Yield the statements of a class, after those of its bases."""
+    """Yield the statements in the bodies of a class and its bases, starting with the bases."""
     found = {
         part.name: (file, part)
         for file, tree in trees.items()
@@ -171,7 +185,7 @@ def _statements(
 
 
 def _early_reads(statements: list[_Statement]) -> dict[str, tuple[str, int]]:
-    """Return by name the first place at which one of these statements takes its value for good."""
+    """Map each name that is read at class creation to the file and line of its first read."""
     return {
         name: (one.file, line)
         for one in reversed(statements)
@@ -180,7 +194,7 @@ def _early_reads(statements: list[_Statement]) -> dict[str, tuple[str, int]]:
 
 
 def _names_at_definition(tree: ast.AST) -> Iterator[tuple[str, int]]:
-    """Yield name and line of what is read when the class is made, such as a default argument."""
+    """Yield (name, line) for each variable read at class creation, as in a default argument."""
     if isinstance(tree, ast.Name) and isinstance(tree.ctx, ast.Load):
         yield tree.id, tree.lineno
     later = tree.body if isinstance(tree, ast.FunctionDef) else ()
@@ -191,7 +205,7 @@ def _names_at_definition(tree: ast.AST) -> Iterator[tuple[str, int]]:
 
 def _choices(cls: type, name: str) -> tuple[str, ...]:
     for base in cls.__mro__:
-        with suppress(Exception):  # an annotation may be any text
+        with suppress(Exception):  # An annotation may be any text.
             if get_origin(hint := get_annotations(base, eval_str=True).get(name)) is Literal:
                 return tuple(word for word in get_args(hint) if isinstance(word, str))
     return ()

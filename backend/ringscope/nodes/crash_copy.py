@@ -1,4 +1,4 @@
-"""What remains of a node when its peer crashes: a copy that nothing changes any more."""
+"""Copy a node at the moment of its crash, so that later code cannot change that state."""
 
 from contextlib import suppress
 from copy import deepcopy
@@ -8,21 +8,21 @@ from ringscope.nodes.node import Node
 
 
 def copy_at_crash(node: Node) -> Node:
-    """Return a copy of `node` that shares nothing with it, except what cannot be copied."""
+    """Return a deep copy of `node`. Its runner and any uncopyable values are shared instead."""
     twin = object.__new__(type(node))
     known: dict[int, Any] = {id(node): twin, id(node._runner): node._runner}
     for name in Node.__slots__:
-        with suppress(AttributeError):  # it is not set before the start
+        with suppress(AttributeError):  # Some slots are not set until the node starts.
             setattr(twin, name, _copy(getattr(node, name), known))
     vars(twin).update({name: _copy(one, known) for name, one in vars(node).items()})
     return twin
 
 
 def _copy(value: Any, known: dict[int, Any]) -> Any:
-    trial = known.copy()  # a copy that fails halfway must leave no halves behind
+    trial = known.copy()  # A failed copy must not leave partial objects in the memo.
     try:
         copied = deepcopy(value, trial)
-    except Exception:  # a node may hold anything, such as a generator
+    except Exception:  # A node may hold anything, such as a generator.
         if isinstance(value, dict):
             return {key: _copy(one, known) for key, one in dict.items(value)}
         return value

@@ -1,7 +1,8 @@
-"""A crash within a step: how a handler is cut short at one of its sends.
+"""Crash a peer in the middle of a handler, at a `send` or a reply.
 
-No exception does that, since the handler could catch it.  The node is copied at that moment, and
-only the copy counts.  The handler runs on, without any effect, and so shows what was left undone.
+Raising an exception would not work, because the handler could catch it. Instead the node is copied
+at that moment, and only the copy is kept. The handler continues on the original without any effect
+on the run, which reveals the sends and disk writes that the crash prevented.
 """
 
 import sys
@@ -13,20 +14,25 @@ from ringscope.nodes.crash_copy import copy_at_crash
 from ringscope.nodes.node import Node
 from ringscope.nodes.values import as_text, describe, kind_name, targets_of
 
-#: Gets the peer, the kind (empty for a reply) and the targets of each send.  It returns those that
-#: are reached before the peer crashes, or None if it goes on.
+#: Called on each send with the peer, the message kind ("" for a reply) and the targets. Returns the
+#: targets that are reached before the peer crashes, or None if it does not crash.
 CrashPoint: TypeAlias = Callable[[int, str, Sequence[int]], Sequence[int] | None]
 
 _MISSING = object()
 
 
 class Interrupted(BaseException):
-    """Ends the turn of a peer, after the handler that it has crashed in."""
+    """Raised to end a peer's turn after the handler in which the peer crashed has returned."""
 
 
 class Cut(NamedTuple):
-    """The send of `kind` at `place` has reached only `told`, counting the sends before it in its
-    handler, and not `untold`.
+    """The send at which a crash interrupts a handler.
+
+    Attributes:
+        place: The "file:line" of the send.
+        kind: The kind of the message, or "" for a reply to a client.
+        told: The peers that the handler has sent this kind of message to, including earlier sends.
+        untold: The targets that this send did not reach.
     """
 
     place: str
@@ -36,9 +42,9 @@ class Cut(NamedTuple):
 
 
 class CrashedRunner:
-    """Stands for the runner of `node` from the `cut` until its handler returns.
+    """Replaces the runner of a node from its crash until the interrupted handler returns.
 
-    remains: the node as it was at the cut.
+    It discards all output, messages and timers. `remains` is a copy of the node at the crash.
     """
 
     def __init__(self, node: Node, cut: Cut) -> None:
@@ -48,8 +54,9 @@ class CrashedRunner:
         self._stdout, sys.stdout, node._runner = sys.stdout, None, self
 
     def end(self, handler: str) -> Interruption:
-        """Return what the handler has done and left undone."""
-        if self._stdout is not None:  # else another thread may have silenced it, and restores it
+        """Restore stdout, and return what the handler did and what the crash prevented."""
+        # If it was None, another thread may have silenced stdout and will restore it.
+        if self._stdout is not None:
             sys.stdout = self._stdout
         cut = self._cut
         untold = sorted(self._untold - {*cut.told} if self._unsent == cut.kind else self._untold)
@@ -67,14 +74,14 @@ class CrashedRunner:
         ]
 
     def send(self, to: Any, kind: Any, fields: dict[str, Any]) -> None:
-        """Note the receivers of the first kind that is not sent."""
+        """Send nothing, but record the targets of the first message kind that was prevented."""
         name, targets = kind_name(kind, self._runner.code.members), [*targets_of(to)]
         self._unsent = self._unsent or (name if targets else "")
         if name == self._unsent:
             self._untold.update(int(peer) for peer in targets)
 
     def replicas(self, key: str) -> Any:
-        """See `Node.replicas`."""
+        """Return the replicas of `key`, as the real runner does."""
         return self._runner.replicas(key)
 
     def _ignore(self, *_: object) -> None:

@@ -1,4 +1,4 @@
-"""`RingLayout`: where the author of a node puts peers and keys on the ring."""
+"""`RingLayout` lets a node class choose the positions of peers and keys on the ring."""
 
 from collections.abc import Callable
 from contextlib import suppress
@@ -15,17 +15,18 @@ from ringscope.protocol.ring import CACHED_KEYS, FULL_CIRCLE
 
 @dataclass(frozen=True, kw_only=True)
 class RingLayout:
-    """Where peers and keys sit on the ring; write `ring = rs.RingLayout(...)` in a node's class.
+    """The positions of peers and keys on the ring. Set `ring = rs.RingLayout(...)` in a node class.
 
-    The page draws them there, with the path of a request, and `replicas` and
-    `FAIL REPLICAS` follow it.  Peers at one position follow each other by their numbers.  If the
-    node never calls `replicas`, `REPLICAS` is 1.
+    The dashboard draws peers, keys and the path of a request at these positions. `Node.replicas`
+    and `FAIL REPLICAS` also use them. Peers at the same position are ordered by their numbers. If
+    the node never calls `replicas`, `REPLICAS` is 1.
 
     Attributes:
-        size: The number of positions.  They count from 0, clockwise.
-        peer: Returns the position of a peer from its number.  For `VIRTUAL_NODES` it takes a second
-            argument, which counts the positions of that peer from 0.
-        key: Returns the position of a key, which is a text.
+        size: The number of positions. They are numbered clockwise from 0.
+        peer: A function that takes a peer's number and returns its position. To support
+            `VIRTUAL_NODES`, it takes the index of the peer's virtual node, from 0, as a second
+            argument.
+        key: A function that takes a key, which is a string, and returns its position.
     """
 
     size: int
@@ -43,13 +44,16 @@ class RingLayout:
 
 
 class _Code(Protocol):
-    """A `NodeCode`, which has its `CheckedLayout` as `layout`."""
+    """The part of `NodeCode` that is needed here. Pickling also uses its `layout` attribute."""
 
     def locate(self, error: BaseException, handler: object) -> tuple[str, int]: ...
 
 
 class CheckedLayout:
-    """The layout of `code` on Ringscope's circle.  A mistake in it raises `ScenarioError`."""
+    """Calls a user's `RingLayout`, and scales its positions to the range 0 to `FULL_CIRCLE`.
+
+    The methods raise `ScenarioError` if the user's function fails or returns an invalid position.
+    """
 
     def __init__(self, layout: RingLayout, code: _Code) -> None:
         self._layout, self._code, self.size = layout, code, layout.size
@@ -63,7 +67,7 @@ class CheckedLayout:
         return getattr, (self._code, "layout")
 
     def of_peer(self, peer: int, count: int = 1) -> tuple[int, ...]:
-        """Return the positions of a peer."""
+        """Return `count` positions of a peer, or one if the layout has no virtual nodes."""
         if self.has_virtual_nodes:
             return tuple(self._position("peer", int(peer), index) for index in range(count))
         return (self._position("peer", int(peer)),)

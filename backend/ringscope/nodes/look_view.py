@@ -1,4 +1,4 @@
-"""How a peer looks in a snapshot: its node's `_look_`, its timers, and its lists as cells."""
+"""The structs in which a snapshot tells the dashboard how to draw a user's node."""
 
 from collections.abc import Mapping, Sequence
 
@@ -6,14 +6,15 @@ import msgspec
 
 from ringscope.nodes.look import Color
 
-#: Up to this many peers have looks, and up to this many also timers, arrows and cells.
+#: The largest group that gets looks at all, and the largest that also gets timers, arrows and
+#: cells.
 MAX_PEERS, MAX_DETAILED = 200, 16
-#: The last cells of a list, or the first of a dict, that are shown.
+#: The maximum number of cells in a row. A list shows its last entries, and a dict its first.
 MAX_CELLS = 24
 
 
 class CellView(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
-    """A `Cell`, in the column called `column`: its key, or its number in a list."""
+    """One cell of a peer's row. `column` is its key in a dict, or its number in a list."""
 
     column: str | int
     text: str
@@ -23,14 +24,14 @@ class CellView(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 
 
 class RowView(msgspec.Struct, frozen=True, gc=False):
-    """Some of the `cells` of one peer; `title` is that of its look, or the name of a list."""
+    """The visible cells of one peer. `title` is the title of its `Look`, or the name of a list."""
 
     title: str
     cells: Sequence[CellView]
 
 
 class TimerView(msgspec.Struct, frozen=True, gc=False):
-    """A timer for `call` that was set to `ticks`, of which `left` remain."""
+    """A pending timer: the method `call`, its total duration in `ticks`, and the ticks `left`."""
 
     call: str
     ticks: int
@@ -38,12 +39,16 @@ class TimerView(msgspec.Struct, frozen=True, gc=False):
 
 
 class LookView(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
-    """One peer; see `Look`.
+    """How to draw one peer that runs a user's node. See `Look`.
 
-    pointers: by peer that it points to, the name of the pointer.
-    label: its lines; null: the node has no look.  error: why its look has failed.
-    arc: the timer around the peer.  timers: those that are due first.
-    row: the cells of its look.  lists: its attributes that are lists.
+    Attributes:
+        label: The lines of text beside the peer, or null if the node has no `_look_` method.
+        arc: The timer to draw as an arc around the peer.
+        timers: The timers that are due first.
+        row: The cells that `_look_` returned.
+        lists: One row for each of the node's first few list attributes.
+        error: The location and message of an exception, if drawing has failed.
+        pointers: Maps each peer that this peer points to, to the name of the pointer.
     """
 
     label: Sequence[str] | None = None

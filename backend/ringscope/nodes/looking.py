@@ -1,6 +1,6 @@
-"""Makes the `LookView` of a node: from its `_look_`, its timers, and its lists.
+"""Build the `LookView` of a node from its `_look_` method, its timers and its lists.
 
-Only snapshots come here, so a run that nobody watches pays nothing.
+Only snapshots use this module, so it costs nothing in a run that nobody watches.
 """
 
 from collections import deque
@@ -27,9 +27,9 @@ from ringscope.phrasing import blank_unprintable, join_words
 
 _MAX_LINES, _LINE_WIDTH, _CELL_WIDTH = 3, 24, 12
 _MAX_TIMERS, _MAX_LISTS = 8, 4
-#: The arc of a shorter timer would only flicker.
+#: The shortest timer, in ticks, that gets an arc by default. A shorter one would only flicker.
 _SHORTEST_ARC = 5
-#: Numbers pick from these; the others have a meaning, or are hard to tell from them.
+#: The colours that numbers map to. The others have a meaning, or look too much like one that has.
 _NUMBERED: tuple[Color, ...] = ("brown", "teal", "pink", "blue", "orange", "green", "purple")
 _CONTAINERS = (list, dict, set, deque)
 
@@ -37,9 +37,9 @@ _CONTAINERS = (list, dict, set, deque)
 def look_views(
     runners: Sequence[NodeRunner], now: int, crashed: Mapping[int, NodeRunner] | None = None
 ) -> list[LookView]:
-    """Return the looks of all peers at the end of tick `now`; none if nothing is to be drawn.
+    """Return a view for each peer at the end of tick `now`, or [] if there is nothing to draw.
 
-    crashed: by peer, the runners of those that are down and keep their last cells.
+    `crashed` maps peers that are down to their last runners, whose cells are still shown.
     """
     if len(runners) > MAX_PEERS:
         return []
@@ -56,7 +56,7 @@ def _view(runner: NodeRunner, now: int, peers: int) -> LookView:
         timers = [
             TimerView(_call_text(one.handler, one.arguments), one.due - one.since, left)
             for one in calls[:_MAX_TIMERS]
-            for left in [max(0, one.due - now)]  # that of a paused peer may be overdue
+            for left in [max(0, one.due - now)]  # A paused peer's timer may be overdue.
         ]
         lists = _lists(runner.node) if is_detailed else ()
         if method is None:
@@ -79,7 +79,7 @@ def _view(runner: NodeRunner, now: int, peers: int) -> LookView:
         row = _row(as_text(look.title)[:80], look.cells) if look.title or look.cells else None
         arrows = _arrows(look.arrow, peers)
         return LookView(label, color, arrows, next(arcs, None), timers, row, lists, "", pointers)
-    except (Exception, SystemExit) as error:  # drawing must not crash a peer
+    except (Exception, SystemExit) as error:  # Drawing must not crash a peer.
         file, line = runner.code.locate(error, method)
         return LookView(error=blank_unprintable(f"{file}:{line}: {describe_error(error)}"))
 
@@ -88,7 +88,7 @@ def _view(runner: NodeRunner, now: int, peers: int) -> LookView:
 
 
 class _OnlyLooking:
-    """The runner of a node's stand-in."""
+    """Replaces the runner and `random` while `_look_` runs. It allows only `replicas`."""
 
     def __init__(self, runner: NodeRunner) -> None:
         self.replicas = runner.replicas
@@ -98,8 +98,10 @@ class _OnlyLooking:
 
 
 def _stand_in(node: Node, idle_ticks: int) -> Node:
-    """Return a node with copies of all containers: even reading a `defaultdict` changes it, and
-    then a run would differ when it is watched.
+    """Return a copy of `node`, with copies of its containers, for `_look_` to work on.
+
+    Even reading a `defaultdict` can change it. Without the copy, watching a run could alter the
+    run.
     """
     twin, copies = object.__new__(type(node)), dict[int, Any]()
     for name in ("id", "peers", "members", "store", "disk"):
@@ -112,7 +114,7 @@ def _stand_in(node: Node, idle_ticks: int) -> Node:
 
 
 def _copied(value: Any, copies: dict[int, Any]) -> Any:
-    """Return `value` with new containers; `copies`: those made so far, by the original's id."""
+    """Copy nested containers, but not other objects. `copies` is a memo keyed by original id."""
     if not isinstance(value, _CONTAINERS):
         return value
     if id(value) not in copies:
@@ -138,7 +140,7 @@ def _color(color: Any) -> Color | None:
 
 
 def _function(method: object) -> object:
-    """Return what a method of the node and the same of its stand-in have in common."""
+    """Return the function behind a bound method, which is the same for a node and its copy."""
     if method is not None and not callable(method):
         raise TypeError("timer takes a method without parentheses: timer=self.retry")
     return getattr(method, "__func__", method)
@@ -153,7 +155,7 @@ def _arrows(to: Any, peers: int) -> list[int]:
 
 
 def _pointers(to: Any, peers: int) -> dict[int, str]:
-    """Return by peer the name of the first pointer to it; a pointer that is None is not set."""
+    """Map each target peer to the name of the first pointer to it. Skip pointers that are None."""
     if isinstance(to, str) or not isinstance(to, Iterable):
         raise TypeError(f"pointers takes a list or a dict, found {short_text(to)[:40]}")
     found: dict[int, str] = {}
@@ -177,7 +179,7 @@ def _lists(node: Node) -> Sequence[RowView]:
 
 
 def _row(title: str, cells: Any, first: int = 1) -> RowView:
-    """Return the cells of a dict, or those of a list with numbers from `first` on."""
+    """Build a row from a dict or a list. The columns of a list are numbered from `first`."""
     if isinstance(cells, str | set) or not isinstance(cells, Iterable):
         raise TypeError(f"cells takes a list or a dict, found {short_text(cells)[:40]}")
     if isinstance(cells, Mapping):
@@ -193,7 +195,7 @@ def _cell(column: str | int, value: Any) -> CellView:
         text, hint = short_text(value.text), "" if value.hint is None else short_text(value.hint)
         color, hollow = _color(value.color), bool(value.hollow)
         return CellView(column, _clip(text, _CELL_WIDTH), color, hollow, blank_unprintable(hint))
-    # The first part of an entry such as (term, command) tells most.
+    # The first element of an entry such as (term, command) is the most informative.
     head = value[0] if isinstance(value, tuple) and value else value
     whole, text = blank_unprintable(short_text(value)), _clip(short_text(head), _CELL_WIDTH)
     color = _color(head) if head is not value and type(head) is int else None

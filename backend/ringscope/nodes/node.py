@@ -1,4 +1,4 @@
-"""`Node`, the base class of the peers that users write."""
+"""`Node`, the base class for peers that users write themselves."""
 
 from collections.abc import Callable, Iterable, Sequence
 from random import Random
@@ -6,61 +6,68 @@ from typing import Any, ClassVar, NoReturn
 
 
 class Node:
-    """One peer.  Its state is in its attributes, and its behaviour in these handlers, all optional:
+    """The base class for a peer that you write yourself.
 
-    - `start(self)`: it has come up, with nothing but its `disk`.
-    - `on_KIND(self, sender, **fields)`: a message of `send` has arrived.
-    - `create`, `update(self, client, key, value)`, `read`, `delete(self, client, key)`: a client
-      asks, and waits for `reply` or `refuse`.
-    - `members_changed(self)`: the scenario's membership protocol has changed `members`.
-    - `tick(self)`: in every tick, after messages, clients and timers.
-    - `leave(self)`: it is about to stop, by `LEAVE`.
-    - `_look_(self)`: the page draws the peer, as the returned `Look` says.
+    Keep the peer's state in attributes, and define any of these handlers:
 
-    A static method whose name begins with `invariant` gets all running nodes after each tick, and
-    returns whether what its docstring says is true.  Two more prefixes state what has to happen
-    when faults and operations are over: `eventually_always` becomes true and stays true, and
-    `always_eventually` is true again and again.  Plain `eventually` is checked like the second,
-    but gets a warning if it becomes false again.
+    - `start(self)` is called when the peer starts or restarts. Only `disk` can hold earlier state.
+    - `on_KIND(self, sender, **fields)` is called when a message of that kind arrives. See `send`.
+    - `create(self, client, key, value)` and `update(self, client, key, value)` are called when a
+      client writes. The client waits for `reply` or `refuse`.
+    - `read(self, client, key)` and `delete(self, client, key)` handle the other client operations.
+    - `members_changed(self)` is called when the scenario's membership protocol changes `members`.
+    - `tick(self)` is called in every tick, after the handlers for messages, clients and timers.
+    - `leave(self)` is called before the peer stops because of a `LEAVE` action.
+    - `_look_(self)` returns a `Look`, which tells the dashboard how to draw the peer.
 
-    With a further parameter `paused`, such a method gets the numbers of the peers that are paused;
-    with `crashed`, the nodes as they were at each crash.
+    **Invariants.** A static method whose name begins with `invariant` is called after each tick
+    with all running nodes. It returns whether the condition in its docstring holds.
 
-    It may `assert` and return nothing.  A result that is no truth value, such as a sentence,
-    violates it.  A claim that changes a node gets a warning, and is refused if that matters.
+    **Liveness.** Other prefixes state what must happen after the last fault and operation. An
+    `eventually_always` condition must become true and stay true. An `always_eventually` condition
+    must be true again and again. Plain `eventually` is checked like `always_eventually`, but you
+    get a warning if it becomes false again.
 
-    A number, flag or word that the class names in capitals is a setting, which a scenario may set.
-    The constants of a module or of a workload are no settings.
+    Both kinds of method may take two more parameters. `paused` receives the numbers of the paused
+    peers, and `crashed` receives the nodes as they were at each crash. The method may use `assert`
+    and return nothing. A result that is not a truth value, such as a string, counts as a violation.
+    If the method modifies a node, you get a warning, or an error if that affects the run.
 
-    Without `_look_`, a word in `role`, `state`, `status` or `phase` colours the peer, and `term`,
-    `current_term`, `epoch`, `ballot` or `round` is shown with it.  The page keeps 10,000 changes of
-    each attribute.  Of the values in the class it draws only lists, dicts and sets.
+    **Settings.** A class attribute with an upper-case name is a setting if its value is a number, a
+    boolean or a single word. A scenario can override it. Constants of a module or of a workload are
+    not settings.
+
+    **Default drawing.** Without `_look_`, the peer's colour depends on a string attribute called
+    `role`, `state`, `status` or `phase`. An attribute called `term`, `current_term`, `epoch`,
+    `ballot` or `round` is shown with it. The dashboard keeps 10,000 changes of each attribute. It
+    shows class attributes only if they are lists, dicts or sets.
 
     Attributes:
-        id: Its number, from 1.
-        peers: The numbers of all peers, running or not.
-        members: The peers that it considers alive, itself included.  A node that sets it keeps the
-            list itself: a set, or a dict with the tick in which it last heard of each.  It may also
-            set `suspects`, some of these; else those that are silent for `T_FAIL` ticks are shown
-            as suspected.
-        now: The tick that its clock shows.
-        random: Its only source of randomness.
-        store: The keys that it holds, which are drawn and graded.
-        disk: A dict that survives a crash, if the peer restarts with `KEEP`.
-        properties: Set in the class, the names of the properties to check, instead of those that
-            follow from its handlers.
-        keeps_members, uses_members, uses_ring, uses_disk: Set in the class, whether it sets
-            `members`, reads them, calls `replicas` and uses `disk`, instead of what a trial shows.
-            A name that the node's own code uses declares nothing.  With `uses_members = False`,
-            `replicas` has a ring of all peers, on which a peer that is down keeps its keys.
-        tolerates: Set in the class, how many peers may be down while the others still have to
-            recover: a number, or `"minority"`.
-        recovers_within: Set in the class, the ticks that they have for it, if not the usual ones.
-        assumes: Set in the class, the `Assumptions` that it is written for, such as channels that
-            lose nothing.  Without them the failure search tries all faults.
-        ring: Set in the class, a `RingLayout` that says where peers and keys sit on the ring.
-        workload: Set in the class, a `Workload` or the name of a shipped one, such as `"lin-kv"`.
-            Clients then ask for its operations instead of those of the store.
+        id: The number of this peer, starting at 1.
+        peers: The numbers of all peers, whether they are running or not.
+        members: The peers that this peer considers alive, including itself. To maintain the list
+            yourself, assign a set, or a dict that maps each member to the tick when you last heard
+            from it. You may also set `suspects` to the members that you suspect. Otherwise, members
+            that have been silent for `T_FAIL` ticks are shown as suspected.
+        now: The current tick according to this peer's clock.
+        random: The only source of randomness that the node may use.
+        store: The keys and values that this peer holds. They are drawn and graded.
+        disk: A dict that survives a crash if the peer restarts with `KEEP`.
+        properties: Set this in the class to name the properties to check. By default they follow
+            from the handlers that the class defines.
+        keeps_members, uses_members, uses_ring, uses_disk: Set these in the class to declare whether
+            the node assigns `members`, reads `members`, calls `replicas` and uses `disk`. By
+            default a trial run finds this out. A declaration is ignored if the node's own code uses
+            its name. With `uses_members = False`, `replicas` uses a ring of all peers, so a peer
+            that is down stays responsible for its keys.
+        tolerates: Set this in the class to the number of peers that may be down while the others
+            still have to recover, or to `"minority"`.
+        recovers_within: Set this in the class to override the number of ticks allowed for recovery.
+        assumes: Set this in the class to the `Assumptions` that the node is written for, such as no
+            message loss. Without it, the failure search tries all faults.
+        ring: Set this in the class to a `RingLayout` to choose the positions of peers and keys.
+        workload: Set this in the class to a `Workload`, or to the name of a built-in one such as
+            `"lin-kv"`. Clients then send its operations instead of those of the key-value store.
     """
 
     __slots__ = ("_runner", "disk", "id", "members", "now", "peers", "random", "store")
@@ -73,7 +80,8 @@ class Node:
     store: dict[str, Any]
     disk: dict[str, Any]
     properties: ClassVar[Sequence[str] | None] = None
-    # Release 0.8 left these names to the author, and a value here would hide that of a mixin.
+    # These have no defaults. Nodes for release 0.8 may use the names for other things, and a
+    # default here would hide the value of a mixin.
     tolerates: ClassVar[int | str]
     recovers_within: ClassVar[int | None]
     workload: ClassVar[Any]
@@ -81,30 +89,39 @@ class Node:
     _runner: Any
 
     def send(self, to: int | Iterable[int], kind: str, /, **fields: Any) -> None:
-        """Call `on_KIND` of one peer or several with a copy of `fields`, if the message arrives.
+        """Send a message to one peer or several peers.
 
-        `kind` may be a member of an enum, which stands for its text, or else its name.
+        When the message arrives, the receiver's `on_KIND` handler is called with a copy of
+        `fields`. If `kind` is an enum member, its string value is used, or else its name.
         """
         self._runner.send(to, kind, fields)
 
     def after(self, ticks: int, method: Callable[..., object], /, *arguments: Any) -> None:
-        """Call `method(*arguments)` after `ticks`; this replaces a timer for the same call."""
+        """Set a timer that calls `method(*arguments)` after `ticks` ticks.
+
+        It replaces a pending timer with the same method and arguments.
+        """
         self._runner.set_timer(ticks, method, arguments)
 
     def cancel(self, method: Callable[..., object], /, *arguments: Any) -> None:
-        """Cancel the timer that `after` has set with this method and these arguments, if any.
+        """Cancel the timer that `after` set with this method and these arguments, if there is one.
 
-        A call that names no method, or leaves out arguments, cancels nothing and gets a warning.
-        A node is refused if it misses a timer because it has changed an argument since `after`.
+        If `method` is not a method or arguments are missing, nothing is cancelled and you get a
+        warning. It is an error if the timer is not found because an argument was modified after the
+        call to `after`.
         """
         self._runner.cancel_timer(method, arguments)
 
     def reply(self, client: int, value: Any = None) -> None:
-        """Tell a client of its success, and a reader the value.  Any peer may; the first counts."""
+        """Tell a client that its operation succeeded. For a read, pass the result as `value`.
+
+        A read whose result is None counts as failed. Any peer may answer a client, but only the
+        first answer counts.
+        """
         self._runner.answer(client, "success", value)
 
     def refuse(self, client: int) -> None:
-        """Tell a client that its operation is not possible, as for a missing key, and not done."""
+        """Tell a client that its operation failed without effect, as when a key is missing."""
         self._runner.answer(client, "failure", None)
 
     def replicas(self, key: str) -> list[int]:
@@ -112,16 +129,16 @@ class Node:
         return list(self._runner.replicas(key))
 
     def say(self, sentence: str) -> None:
-        """Tell the viewer what it does; the sentence is an event, and a caption in the story.
+        """Report what this peer is doing. The sentence becomes an event and a caption in the story.
 
-        It has up to 120 characters.  The story shows up to twelve sentences: the first of each
-        form, whatever its numbers, and the first after each fault.
+        The sentence is cut to 120 characters. The story shows up to twelve sentences. It picks the
+        first after each fault, and the first of each wording, ignoring any numbers in it.
         """
         self._runner.say(sentence)
 
     def __init_subclass__(cls, **options: Any) -> None:
         super().__init_subclass__(**options)
-        # Release 0.8 had no `say`, so that of a mixin counted even behind `Node`.
+        # Release 0.8 had no `Node.say`, so a mixin's `say` must win even if it comes after `Node`.
         later = cls.__mro__[cls.__mro__.index(Node) + 1 :]
         theirs = [vars(base)["say"] for base in later if "say" in vars(base)]
         if theirs and getattr(cls, "say", None) is Node.say:

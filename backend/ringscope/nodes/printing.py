@@ -1,4 +1,4 @@
-"""What a node prints in its turn, for the page; it still reaches the terminal."""
+"""Capture a node's printed output for the dashboard. The output still reaches the terminal."""
 
 import sys
 from collections.abc import Iterator
@@ -8,13 +8,16 @@ from typing import Any
 from ringscope.events import NodePrinted
 from ringscope.protocol.store.node import Emit
 
-#: Characters that are kept of one turn, in which a loop may print a million lines.
+#: The maximum number of characters kept per turn, since a loop may print a million lines.
 MAX_CHARACTERS = 10_000
 
 
 @contextmanager
 def reporting_prints(now: int, peer: int, emit: Emit) -> Iterator[None]:
-    """Emit each line that is printed inside.  All threads share one stdout, so only for one."""
+    """Emit a `NodePrinted` event for each line that is printed inside the block.
+
+    This replaces `sys.stdout`, so only one thread may use it at a time.
+    """
     tee = _Tee(sys.stdout)
     with redirect_stdout(tee):
         yield
@@ -25,7 +28,7 @@ def reporting_prints(now: int, peer: int, emit: Emit) -> Iterator[None]:
 
 
 class _Tee:
-    """Stands for `out`, which may be None, and keeps the beginning of the `text` written to it."""
+    """Forwards writes to `out`, unless that is None, and keeps the first of them in `text`."""
 
     def __init__(self, out: Any) -> None:
         self._out, self.text = out, ""

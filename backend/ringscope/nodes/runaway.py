@@ -1,7 +1,7 @@
-"""Decides when the code of an assignment has run away, and words the evidence.
+"""Stop a run in which a student's code sends or logs far too much, and explain the cause.
 
-Messages and lines of the log are counted, so a run stops at the same point on every machine.
-Where they come from is noted only beyond the limit, which costs sound code nothing.
+The limits count messages and log lines instead of time, so a run stops at the same point on every
+machine. Call stacks are recorded only once a limit is exceeded, so correct code is not slowed down.
 """
 
 import re
@@ -15,19 +15,20 @@ from ringscope.events import Caller, NodeFailed, RunLimit
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.protocol.store.node import Emit
 
-#: Ten peers may send so many messages, and log so many lines, within `WINDOW_TICKS`.  They send
-#: 32,400 if each passes each new heartbeat on to all others, and 72,000 if each copies all its keys
-#: to their replicas in each tick, as some stores with full marks do.  Of 41 public solutions, in
-#: `msgdropsinglefailure` or `read`, one sends over 60,000 and the others at most 8,432.  They log
-#: at most 7,104 lines, but for one whose values grow without end.
+#: How many messages ten peers may send, and how many lines they may log, within `WINDOW_TICKS`.
+#: They send 32,400 messages if every peer forwards every new heartbeat to all others. They send
+#: 72,000 if every peer copies all its keys to their replicas in every tick, as some stores with
+#: full marks do. Of 41 public solutions, in `msgdropsinglefailure` or `read`, one sends over 60,000
+#: and the others at most 8,432. They log at most 7,104 lines, except for one whose values keep
+#: growing.
 MAX_IN_WINDOW, WINDOW_TICKS = {"messages": 100_000, "log": 60_000}, 40
-#: A line counts once more for each so many bytes of its text or value.
+#: A log line counts as one extra line for every this many bytes of its text or value.
 LINE_BYTES = 200
-#: The course's tests have so many peers and keys.
+#: The number of peers and keys in the course's tests.
 _PEERS, _KEYS = 10, 100
-#: So many beyond the limit are traced, since the first few may be innocent.
+#: How many messages or lines over the limit are traced. The first few may come from correct code.
 _EVIDENCE = 1_000
-#: The growth is told if the last tick has this many times the count of an earlier one.
+#: Growth is reported if the busiest tick has this many times the count of an earlier tick.
 _GROWTH = 1.5
 _WORDS = {
     "messages": ("sent", "messages"),
@@ -36,15 +37,21 @@ _WORDS = {
 
 
 def scale_of(peers: int, keys: int) -> int:
-    """Return by how much the limits grow; each peer may pass each heartbeat on to each other."""
+    """Return the factor by which the limits grow for a run with this many peers and keys.
+
+    It is cubic in `peers`, because every peer may forward every heartbeat to every other peer.
+    """
     return -(-(peers**3) // _PEERS**3) * max(1, keys // _KEYS)
 
 
 class Deed(NamedTuple):
-    """A message that a `peer` has sent, or a line that it has logged.
+    """A message that `peer` sent, or a line that it logged, after the limit was exceeded.
 
-    kind: of the message.  places: the student's lines that did it, innermost first.
-    call: differs for each message that a peer handles; handled: its kind, or "" if there is none.
+    Attributes:
+        kind: The kind of the message that was sent.
+        places: The call stack in the student's code, innermost first.
+        call: Identifies the handler call. It differs for each message that the peer handles.
+        handled: The kind of the message that was being handled, or "" if there was none.
     """
 
     peer: int
@@ -55,26 +62,28 @@ class Deed(NamedTuple):
 
 
 class Allowance:
-    """What all peers together may still send or log, according to `limit`.
+    """Limits how much all peers together may send or log within a sliding window of ticks.
 
-    room: how many more fit into this tick; negative beyond the limit.
-    deeds: those beyond the limit, which the caller adds.
+    Attributes:
+        room: How many more messages or lines are allowed in this tick. The caller decreases it. It
+            is negative once the limit is exceeded.
+        deeds: The messages or lines over the limit. The caller appends them.
     """
 
     def __init__(self, limit: RunLimit, scale: int) -> None:
         self._limit = limit
         self.room = self._most = MAX_IN_WINDOW[limit] * scale
         self.deeds: list[Deed] = []
-        self._counts: deque[int] = deque()  # of the ticks that have ended
+        self._counts: deque[int] = deque()  # One count per finished tick in the window.
         self._room_before = self.room
 
     @property
     def is_spent(self) -> bool:
-        """Whether the run has to stop."""
+        """Whether enough excess messages or lines have been traced, so that the run has to stop."""
         return len(self.deeds) >= _EVIDENCE
 
     def end_tick(self) -> None:
-        """Give back what the oldest tick of the window has taken."""
+        """Advance the window by one tick, which frees the capacity that its oldest tick used."""
         self._counts.append(self._room_before - self.room)
         if self.room >= 0 and self.deeds:
             self.deeds = []
@@ -83,9 +92,9 @@ class Allowance:
         self._room_before = self.room
 
     def failure(self, now: int, code: NodeCode, excess: str = "") -> NodeFailed:
-        """Return the stop, at the line of `code` with the most `deeds`.
+        """Return the event that stops the run, blaming the line that sent or logged the most.
 
-        excess: says what was too much, if it is not the count in the window.
+        If `excess` is given, it replaces the default sentence about which limit was exceeded.
         """
         [(kind, _)] = Counter(one.kind for one in self.deeds).most_common(1)
         alike = [one for one in self.deeds if one.kind == kind]
@@ -129,9 +138,9 @@ class Allowance:
 
 
 def busiest(stacks: Sequence[tuple[Caller, ...]]) -> tuple[Caller, ...]:
-    """Return the innermost line that over half of these stacks are in, and then its callers.
+    """Return the deepest stack (a line and its callers) shared by more than half of `stacks`.
 
-    If there is no such line, the most frequent one stands for it.
+    Stacks list the innermost line first. If there is no majority, return the most frequent one.
     """
     counts = Counter[tuple[Caller, ...]]()
     for stack, count in Counter(stacks).items():
@@ -141,7 +150,7 @@ def busiest(stacks: Sequence[tuple[Caller, ...]]) -> tuple[Caller, ...]:
 
 
 def _lineage(deeds: Sequence[Deed]) -> str:
-    """Return which arriving message has caused most of them, if any has."""
+    """Return a sentence on which kind of incoming message caused most of the `deeds`, if any."""
     [(handled, count)] = Counter(one.handled for one in deeds).most_common(1)
     if not handled:
         return "It did so without handling a message."
@@ -154,17 +163,20 @@ def _lineage(deeds: Sequence[Deed]) -> str:
 
 
 def _is_helper(code: NodeCode, place: Caller) -> bool:
-    """Return whether its function has several callers, of which one is rather to blame."""
+    """Return whether the function at `place` has several callers, so a caller should be blamed."""
     text = code.sources.modules.get(place.file, "") if code.sources else ""
     calls = re.findall(rf"(?m)^(?![ \t]*(?:#|//|/?\*)).*\b{re.escape(place.function)}\s*\(", text)
-    return len(calls) - 1 > 1  # one of these lines defines it
+    return len(calls) - 1 > 1  # One of the matches is the definition.
 
 
 class Failures:
-    """The failures of the code in one run; `has_limits`: whether two endless loops stop it.
+    """Collects the crashes of the user's code in one run, and decides when to stop the run.
 
-    peers: those that crash when this tick ends.
-    stop: why the run is stopped; from then on no code is called.
+    If `has_limits` is True, the second peer that enters an endless loop stops the run.
+
+    Attributes:
+        peers: The peers that crash at the end of this tick.
+        stop: The failure that stopped the run, or None. Once it is set, no more code is called.
     """
 
     def __init__(self, has_limits: bool) -> None:
@@ -173,10 +185,10 @@ class Failures:
         self._has_limits, self._has_looped = has_limits, False
 
     def add(self, error: NodeFailed, emit: Emit, is_endless: bool) -> None:
-        """Report the crash of a peer."""
+        """Emit `error` and crash its peer at the end of the tick, unless the run stops instead."""
         if self.stop:
             return
-        if is_endless and self._has_looped:  # each further peer would take as long
+        if is_endless and self._has_looped:  # Every further peer would waste as much time.
             text = "A second peer is in an endless loop."
             self.stop = replace(error, error=text, handled="", limit="time")
             return
@@ -185,7 +197,7 @@ class Failures:
         self.peers.append(error.peer)
 
     def end_tick(self, now: int, running: Callable[[], list[int]], emit: Emit) -> Sequence[int]:
-        """Return the peers that crash now; after the stop, all that are `running`."""
+        """Return the peers that crash in this tick. If the run was stopped, that is all of them."""
         if stop := self.stop:
             for peer in sorted(running(), key=lambda peer: peer != stop.peer):
                 if peer not in self.peers:

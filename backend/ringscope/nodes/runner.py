@@ -1,8 +1,8 @@
-"""Runs one `Node` from its start to its crash: calls its handlers, and carries out what they ask.
+"""Run one `Node` from its start to its crash: call its handlers, and carry out their requests.
 
-Each message and timer belongs to the client operation that was being handled when it was made.
-From this lineage follows which peers had a part in an operation, whatever the protocol.  That is
-why nodes have handlers and not coroutines; it also keeps all their state in attributes.
+Each message and timer belongs to the client operation that was being handled when it was created.
+This shows which peers took part in an operation, whatever the protocol. It is one reason why nodes
+have handlers instead of coroutines. Handlers also keep all of a node's state in its attributes.
 """
 
 import pickle
@@ -63,15 +63,16 @@ from ringscope.protocol.store.node import Emit
 from ringscope.user_classes import is_deferred, never_runs
 from ringscope.workloads.answers import answer_text
 
-#: Messages of one peer in one tick.  More are a storm, which would soon use up all memory.
+#: The maximum number of messages that one peer may send in one tick. More would soon exhaust
+#: memory.
 MAX_MESSAGES = 50_000
-#: Values of these types are equal exactly if their descriptions are.
+#: Two values of these types are equal if and only if `describe` gives the same text for them.
 _PLAIN = frozenset({int, str, type(None)})
 _GIVEN = "disk", "members", "peers", "store"
 
 
 class NodeEnvironment(Protocol):
-    """What the nodes of a run share; see `simulation.hosts.node_host`."""
+    """The services that all runners of a run share, implemented by `NodeHost`."""
 
     code: NodeCode
     node_class: type[Node]
@@ -93,27 +94,30 @@ class NodeEnvironment(Protocol):
         """Return the ring of these members."""
 
     def take_members(self, now: int, peer: int, node: Node) -> None:
-        """Take over the member list that `node` keeps."""
+        """Copy the member list that `node` maintains itself into the simulation's state."""
 
     def on_interruption(self, peer: int, where: Interruption, remains: Node | None) -> None:
-        """Crash a peer within its step; `remains`: its node, if that has got through `start`."""
+        """Crash a peer in the middle of a handler.
+
+        `remains` is a copy of its node at the crash, or None if the node had not finished `start`.
+        """
 
     def on_error(self, error: NodeFailed, is_endless: bool = False) -> None:
-        """Report an exception, and crash its peer."""
+        """Report an exception in the user's code, and crash the peer that raised it."""
 
 
 class _Call(msgspec.Struct, frozen=True):
-    """A handler to be called in tick `due`, for the client operation `transaction` (0: none)."""
+    """A handler call that is due in tick `due`. `transaction` is its client operation, or 0."""
 
     due: int
     transaction: int
     handler: Callable[..., object]
     arguments: tuple[Any, ...] = ()
-    since: int = 0  # the tick in which a timer was set
+    since: int = 0  # The tick in which the timer was set.
 
 
 class _GivenMembers(list[int]):
-    """The `members` of a node that does not keep them; it refuses changes, which would be lost."""
+    """A `members` list that Ringscope maintains. It rejects changes, because they would be lost."""
 
     def _refuse(self, *_: Any) -> NoReturn:
         raise TypeError(
@@ -128,9 +132,9 @@ class _GivenMembers(list[int]):
 
 
 class NodeRunner:
-    """One peer that runs a user's node, as a `HostedNode`.
+    """Runs a user's node as one peer. It implements the `HostedNode` protocol.
 
-    is_running: the node has started, and has raised no exception.
+    `is_running` is True from the node's first turn until it raises an exception or is interrupted.
     """
 
     may_say_goodbye = True
@@ -140,56 +144,58 @@ class NodeRunner:
         self._keeps_members = host.features.keeps_members
         self._store = StoreWatcher(peer, host.clients, host.emit)
         self._attributes = AttributeWatcher()
-        self._sets: dict[str, SetText] = defaultdict(SetText)  # by name of the attribute
+        self._sets: dict[str, SetText] = defaultdict(SetText)  # Keyed by attribute name.
         self.node = node = object.__new__(self._own_class())
         node._runner, node.id, node.store, node.disk = self, peer, self._store.store, {}
         self.is_running = False
         self._ring: Ring | None = None
         self._tick = self._handler("tick")
-        self._receivers: dict[str, Callable[..., object]] = {}  # handlers by kind of message
+        self._receivers: dict[str, Callable[..., object]] = {}  # Handlers by message kind.
         self._requests: list[_Call] = []
         self._timers: dict[object, _Call] = {}
-        self._next_timer = NEVER  # no timer is due before this tick
+        self._next_timer = NEVER  # No timer is due before this tick.
         self._outbox: list[Envelope[NodeMessage]] = []
-        self._room = MAX_MESSAGES  # of the outbox in this turn, before a limit needs a look
-        # The current call: its tick, operation, handler and message.
+        # The limits are checked only when the outbox grows beyond this size.
+        self._room = MAX_MESSAGES
+        # The tick, operation, handler and message of the current call.
         self._now = self._transaction = 0
         self._current: Callable[..., object] | None = None
         self._envelope: Envelope[NodeMessage] | None = None
         self._crash_points, self._has_started = host.crash_points, False
-        self._first_sent: int | None = None  # during `_call_at_risk`, its place in the outbox
+        # The outbox index of the current handler's first message. Only set during `_call_at_risk`.
+        self._first_sent: int | None = None
         self._crashed: CrashedRunner | None = None
 
     # --- for the host -----------------------------------------------------------------------
 
     @property
     def copies(self) -> dict[str, Copy]:
-        """The content of its `store`."""
+        """The contents of the node's `store`, as last reported in events."""
         return self._store.copies
 
     @property
     def disk(self) -> dict[str, Any]:
-        """What survives a crash."""
+        """The node's `disk`, which survives a crash."""
         return self.node.disk
 
     @property
     def is_idle(self) -> bool:
-        """Whether no client waits here."""
+        """Whether no request is queued and no client is waiting for this peer."""
         return not self._requests and not self._host.clients.waiting_at(self._peer)
 
     @property
     def code(self) -> NodeCode:
-        """What it runs."""
+        """The user's code that this peer runs."""
         return self._code
 
     @property
     def timers(self) -> Iterable[_Call]:
-        """The timers that are set."""
+        """The pending timers."""
         return self._timers.values()
 
     @property
     def last_turn(self) -> int:
-        """The tick of its latest turn."""
+        """The tick of this peer's most recent turn."""
         return self._now
 
     def attributes(self) -> dict[str, str]:
@@ -206,7 +212,10 @@ class NodeRunner:
         return describe((vars(self.node), self.disk, self._store.store, timers, random_state))
 
     def fingerprint(self) -> object:
-        """Return what differs after any change of its node; it is quick, but for one process."""
+        """Return a value that changes whenever the node's state changes.
+
+        It is fast to compute, but only comparable within one process.
+        """
         node = self.node
         own = [vars(type(node)).get(name) for name in self._code.class_state]
         given = [getattr(node, name) for name in _GIVEN if name not in self._code.members]
@@ -215,17 +224,17 @@ class NodeRunner:
         state = vars(node), own, given, drawn, asked
         try:
             return pickle.dumps(state)
-        except Exception:  # a node may hold anything
+        except Exception:  # A node may hold values that cannot be pickled.
             return describe(state)
 
     def restore_from_disk(self, now: int, disk: dict[str, Any]) -> None:
-        """Give the node the disk of its last crash."""
+        """Give the node the disk contents that were saved when the peer last crashed."""
         self.node.disk = disk
 
     def start_operation(
         self, now: int, request: QueryRequest, shown: str | None, ring: Ring, quorum: int
     ) -> int:
-        """Queue the call of the operation's handler; return the tick of the turn that makes it."""
+        """Start a client operation and queue its handler. Return `now`, the tick it is due in."""
         client, kind, key, value = request.transaction, request.kind, request.key, request.value
         replicas, quorum = (
             (ring.replicas(key), quorum) if self._host.features.uses_ring else ((), 0)
@@ -245,24 +254,27 @@ class NodeRunner:
         return now
 
     def leave(self, now: int, deadline: int) -> None:
-        """Tell the node in its next turn that it leaves."""
+        """Queue a call of the node's `leave` handler for its next turn."""
         self._request("leave")
 
     def is_overdue(self, now: int) -> bool:
-        """Return whether a peer that got no turn in this tick has missed a timer or `tick`."""
+        """Return whether skipping this tick made the peer miss a timer or its `tick` handler."""
         return bool(self._tick) or any(one.due <= now for one in self._timers.values())
 
     def forget_reads(self) -> None:
-        """Discard the lookups of an invariant, which would count as those of the next handler."""
+        """Discard an invariant's reads of `store`, so they are not credited to the next handler."""
         self._store.store.touched.clear()
 
     def abort_pending(self, now: int) -> None:
-        """Report the operations that wait here as `lost`: this peer is going down."""
+        """End this peer's pending operations with the outcome `lost`, because it is going down."""
         for transaction in self._host.clients.waiting_at(self._peer):
             self._host.clients.end(now, transaction, "lost")
 
     def turn(self, now: int, inbox: Sequence[Envelope[Any]], ring: Ring | None) -> int:
-        """Call the handlers that are due; return the tick of the next turn without a message."""
+        """Call the handlers that are due in this tick, and send their messages.
+
+        Returns the next tick in which the peer needs a turn even if no message arrives, or `NEVER`.
+        """
         host, node = self._host, self.node
         self._now, node.now = now, host.clock(self._peer)
         if allowance := host.allowance:
@@ -303,7 +315,7 @@ class NodeRunner:
                 host.post(envelope)
             self._outbox.clear()
         due = NEVER
-        for timer in self._timers.values():  # `min` takes three times as long
+        for timer in self._timers.values():  # `min` would take three times as long.
             if timer.due < due:
                 due = timer.due
         self._next_timer = due
@@ -312,10 +324,11 @@ class NodeRunner:
     # --- handlers ---------------------------------------------------------------------------
 
     def _own_class(self) -> type[Node]:
-        """Return the class of its node, with copies of the state that `_start` does not give it.
+        """Return the class for this peer's node, with its own copy of mutable class attributes.
 
-        As attributes, these would alter the events and hashes of stored runs.  Those of the oldest
-        rules keep sharing them.
+        `_start` copies lists, dicts and sets to the instance. Other mutable values go into a
+        subclass, because instance attributes would alter the events and hashes of stored runs.
+        Under the oldest rules, all peers share these values.
         """
         cls, state = self._host.node_class, self._code.class_state
         if state and self._host.features.are_observed:
@@ -323,7 +336,7 @@ class NodeRunner:
         return cls
 
     def _handler(self, name: str) -> Any:
-        """Return a method of the class, or None; an attribute of the same name does not hide it."""
+        """Return the bound method `name`, or None. An instance attribute cannot shadow it."""
         member = self._code.members.get(name)
         return member.__get__(self.node) if callable(member) else None
 
@@ -348,7 +361,8 @@ class NodeRunner:
             node.members = {}
         for name, value in self._code.members.items():
             if is_plain_container(value) and not (name == "disk" and node.disk):
-                setattr(node, name, deepcopy(value))  # else all peers, and all runs, would share it
+                # Without a copy, all peers and all runs would share the container.
+                setattr(node, name, deepcopy(value))
         for handler in filter(None, map(self._handler, ("__init__", "start"))):
             self._call(0, handler)
         self._has_started = True
@@ -371,7 +385,7 @@ class NodeRunner:
         if len(due) > 1:
             due.sort(key=lambda timer: timer[1].due)
         for key, call in due:
-            if self._timers.get(key) is call:  # else an earlier one has replaced it
+            if self._timers.get(key) is call:  # An earlier timer may have replaced it.
                 del self._timers[key]
                 self._call(call.transaction, call.handler, call.arguments)
 
@@ -384,7 +398,7 @@ class NodeRunner:
     ) -> None:
         host = self._host
         if transaction and transaction not in host.clients.recent:
-            transaction = 0  # else a timer that sets itself again would belong to it for ever
+            transaction = 0  # Otherwise a repeating timer would belong to the operation forever.
         if handler is not self._current and host.called is not None:
             host.called.add(getattr(handler, "__func__", None))
         self._transaction, self._current = transaction, handler
@@ -401,12 +415,12 @@ class NodeRunner:
             self._report_store()
 
     def _call_at_risk(self, call: Callable[[], object]) -> object:
-        """Make a call in which the peer may crash; raises `Interrupted` if it has."""
+        """Call a handler during which the peer may crash. Raise `Interrupted` if it does."""
         self._first_sent = len(self._outbox)
         try:
             result = call()
         except (Exception, SystemExit):
-            if not self._crashed:  # else it is an error in what has never happened
+            if not self._crashed:  # After the crash, the handler's errors do not count.
                 raise
         finally:
             self._first_sent = None
@@ -419,7 +433,10 @@ class NodeRunner:
         return result
 
     def _crash_if_due(self, kind: str, count: int) -> None:
-        """Ask the crash point about a reply, or a send of the last `count` messages."""
+        """Crash the peer if its crash point triggers on the last `count` messages in the outbox.
+
+        For a reply to a client, `kind` is "" and `count` is 0.
+        """
         outbox, point = self._outbox, self._crash_points.get(self._peer)
         if point is None or self._first_sent is None:
             return
@@ -435,26 +452,27 @@ class NodeRunner:
         self._crashed = CrashedRunner(self.node, Cut(place, kind, told, untold))
 
     def _check_has_run(self, handler: Callable[..., object], results: list[Any]) -> None:
-        """Report a call that has only made a generator or a coroutine, which nobody will run.
+        """Report a handler that only created a generator or coroutine, which will never be run.
 
-        `results` holds our only reference to the result of `handler`.  If the result outlives that
-        reference, the node has kept it, and may well run it later.
+        `results` holds our only reference to the result of `handler`. If the result outlives that
+        reference, the node has kept it and may run it later.
         """
         compiled = _find_unstarted_code(results[0])
         if compiled is None:
             return
         kept = weakref.ref(results[0])
-        with warnings.catch_warnings(action="ignore"):  # Python warns of a dropped coroutine
+        with warnings.catch_warnings(action="ignore"):  # Python warns about a dropped coroutine.
             results.clear()
         if kept() is not None:
             return
         function = getattr(handler, "__func__", handler)
         is_whole_call = (
             is_deferred(handler)
-            or self._code.members.get(compiled.co_name) is function  # behind a decorator
+            or self._code.members.get(compiled.co_name) is function  # The handler is decorated.
             or getattr(function, "__name__", "") == "<lambda>"
         )
-        # A handler that has run may return a helper's generator, and a body without names is empty.
+        # Only warn if the handler did run and returned a helper's generator, or if the body is
+        # empty, which shows in that it uses no names.
         report = self._code.blame if is_whole_call and compiled.co_names else self._code._doubt
         report(compiled, f"{never_runs(compiled.co_name)}; {HOW_TO_WAIT}")
 
@@ -462,13 +480,14 @@ class NodeRunner:
         if self.node.store is not self._store.store:
             content, self.node.store = self.node.store, self._store.store
             self._store.replace(content)
-            # The author's own dict may be on the disk, too, and has to stay the same object.
+            # The user's dict may also be on the disk or in an attribute. Those must remain aliases
+            # of `store`.
             for place in (self.node.disk, vars(self.node)):
                 place.update({name: self.node.store for name in place if place[name] is content})
         self._store.report(self._now, self._transaction)
 
     def _count_outbox(self, allowance: Allowance) -> None:
-        """Take the messages of this turn from what the run may send, and stop it beyond that."""
+        """Charge this turn's messages to `allowance`, and stop the run if it is used up."""
         allowance.room -= len(self._outbox)
         if allowance.is_spent:
             failures = self._host.failures
@@ -491,7 +510,7 @@ class NodeRunner:
     # --- for the node -----------------------------------------------------------------------
 
     def send(self, to: Any, kind: str, fields: dict[str, Any]) -> None:
-        """See `Node.send`."""
+        """Implement `Node.send`: check the kind and the targets, and add messages to the outbox."""
         if type(kind) is not str and isinstance(kind, Enum):
             kind = kind_name(kind, self._code.members)
         if f"on_{kind}" not in self._code.members:
@@ -502,7 +521,7 @@ class NodeRunner:
         key, peers, outbox = fields.get("key"), self._host.peers, self._outbox
         keys = (key,) if type(key) is str else ()
         message = NodeMessage(kind, keys, self._transaction, pack(kind, fields))
-        if type(to) is int and to in peers and len(outbox) < self._room:  # as most messages are
+        if type(to) is int and to in peers and len(outbox) < self._room:  # The usual case.
             outbox.append((self._peer, to, message))
             if self._crash_points:
                 self._crash_if_due(kind, 1)
@@ -524,7 +543,7 @@ class NodeRunner:
             allowance.deeds += [deed] * (len(outbox) - before)
             if allowance.is_spent:
                 self._count_outbox(allowance)
-                raise SystemExit  # which ends the turn even if the node catches exceptions
+                raise SystemExit  # This ends the turn even if the node catches `Exception`.
         if len(outbox) > MAX_MESSAGES:
             if allowance:
                 self._count_outbox(allowance)
@@ -535,32 +554,33 @@ class NodeRunner:
             )
 
     def set_timer(self, ticks: int, method: Any, arguments: tuple[Any, ...]) -> None:
-        """See `Node.after`."""
+        """Implement `Node.after`: schedule `method(*arguments)` to be called in `ticks` ticks."""
         if not callable(method):
             raise TypeError("after takes a method without parentheses: self.after(5, self.retry)")
         if ticks < 1 or ticks != int(ticks):
             raise ValueError(f"after takes a whole number of ticks from 1 on, found {ticks!r}")
         call = _Call(self._now + int(ticks), self._transaction, method, arguments, self._now)
         self._timers[_timer_key(method, arguments)] = call
-        if call.due < self._next_timer:  # another node may have set it, between this one's turns
+        if call.due < self._next_timer:  # Another node may set a timer between this node's turns.
             self._next_timer = call.due
 
     def cancel_timer(self, method: Any, arguments: tuple[Any, ...]) -> None:
-        """See `Node.cancel`."""
+        """Implement `Node.cancel`: remove the timer, and report a call that is used wrongly."""
         if self._timers.pop(_timer_key(method, arguments), None) is not None:
             return
         function, report = getattr(method, "__func__", None), self._code._doubt
-        if not callable(method):  # as in `self.cancel(self.pending)` while that is still None
+        # For example, `self.cancel(self.pending)` while `pending` is still None.
+        if not callable(method):
             advice = "name the method as in after: self.cancel(self.retry)"
         elif function and not _takes(function, 1 + len(arguments)):
             advice = f"give cancel the same arguments for {function.__name__} as after"
         elif self._has_timer_with_changed_arguments(method, arguments):
-            # Only here does a timer for this very call go off although it was cancelled.
+            # Only in this case does the intended timer still fire, so it is an error.
             advice = "an argument has changed since after; pass a constant, such as a tuple"
             report = self._code.blame
         else:
             return
-        caller = sys._getframe(2)  # that of `Node.cancel`
+        caller = sys._getframe(2)  # The caller of `Node.cancel`.
         report(caller.f_code, f"this cancels nothing; {advice}", caller.f_lineno)
 
     def _has_timer_with_changed_arguments(self, method: Any, arguments: tuple[Any, ...]) -> bool:
@@ -570,17 +590,18 @@ class NodeRunner:
         return describe(arguments) in map(describe, pending)
 
     def answer(self, client: Any, outcome: Outcome, value: Any) -> None:
-        """See `Node.reply` and `Node.refuse`."""
+        """Implement `Node.reply` and `Node.refuse`: end the client's operation with `outcome`."""
         clients = self._host.clients
         if type(client) is not int or not 0 < client <= clients.count:
             raise ValueError(f"{client!r} is no client; pass on the one that the handler was given")
         if client in clients.late:
             clients.answer_late(self._now, client, outcome, value)
         call = clients.pending.get(client)
-        if call is None and not self._store.store.touched:  # another peer has answered
+        if call is None and not self._store.store.touched:  # The operation has already ended.
             return
         if call and not call.started.writes and value is None:
-            outcome = "failure"  # as after `reply(client, self.store.get(key))` for a missing key
+            # For example, `reply(client, self.store.get(key))` for a missing key.
+            outcome = "failure"
         self._store.report(self._now, client)
         if call and self._host.reports_replies and self._peer != call.started.coordinator:
             self._host.emit(_OperationMessagesSent(self._now, [(client, "", self._peer, 0)]))
@@ -590,12 +611,12 @@ class NodeRunner:
             self._crash_if_due("", 0)
 
     def say(self, sentence: object) -> None:
-        """See `Node.say`."""
+        """Implement `Node.say`: emit the sentence as an event if the run is being watched."""
         if self._host.is_watched and (text := " ".join(as_text(sentence).split())):
             self._host.emit(NodeSaid(self._now, self._peer, shorten(text)))
 
     def replicas(self, key: str) -> ReplicaSet:
-        """See `Node.replicas`."""
+        """Implement `Node.replicas`: return the replicas of `key` on this peer's ring."""
         if self._ring is None or self._keeps_members:
             return self._host.ring_of({self._peer, *self.node.members}).replicas(key)
         return self._ring.replicas(key)
@@ -606,7 +627,7 @@ def _is_large_set(value: object) -> bool:
 
 
 def _find_unstarted_code(result: object) -> CodeType | None:
-    """Return the code of a function with `async` or `yield` if `result` is its unstarted call."""
+    """Return the code object of `result` if it is a coroutine or generator that has not started."""
     match result:
         case CoroutineType() if getcoroutinestate(result) == CORO_CREATED:
             return result.cr_code
@@ -617,9 +638,9 @@ def _find_unstarted_code(result: object) -> CodeType | None:
     return None
 
 
-@lru_cache(maxsize=256)  # many nodes cancel a timer that is not set with each message
+@lru_cache(maxsize=256)  # Many nodes cancel an unset timer on every message.
 def _takes(function: Callable[..., object], count: int) -> bool:
-    """Return whether a function can be called with so many arguments."""
+    """Return whether `function` can be called with `count` positional arguments."""
     try:
         signature(function, follow_wrapped=False).bind(*range(count))
     except TypeError:

@@ -14,16 +14,20 @@ _SCRATCH = "ringscope-build-"
 
 
 class ScratchFolder:
-    """A temporary folder, which the next one removes if this process is killed."""
+    """A temporary folder that is removed when it is closed or garbage-collected.
+
+    Creating one also removes the folders that killed processes have left behind.
+    """
 
     def __init__(self) -> None:
         for other in Path(gettempdir()).glob(f"{_SCRATCH}*"):
-            with suppress(OSError):  # it is locked, or another user's
-                if any(other.iterdir()):  # an empty one may be about to be locked
+            with suppress(OSError):  # The folder is locked, or belongs to another user.
+                if any(other.iterdir()):  # An empty folder may be about to be locked.
                     _remove(other, lock_folder(other), os.getpid())
         self.path = Path(mkdtemp(prefix=_SCRATCH))
         lock = None
-        with suppress(OSError):  # a file system without locks: only the owner removes the folder
+        # On a file system without locks, only this process can remove the folder.
+        with suppress(OSError):
             lock = lock_folder(self.path)
         self.close = weakref.finalize(self, _remove, self.path, lock, os.getpid())
 
@@ -35,14 +39,14 @@ class ScratchFolder:
 
 
 def spare_root() -> Path:
-    """Return a folder that ends with this process."""
+    """Return this process's shared temporary folder, which is removed when the process exits."""
     return _spare().path
 
 
 def _remove(folder: Path, lock: int | None, owner: int) -> None:
     if lock is not None:
-        os.close(lock)  # first, since Windows removes no folder that is in use
-    if os.getpid() == owner:  # and not a forked copy
+        os.close(lock)  # Close first, because Windows cannot remove a folder that is in use.
+    if os.getpid() == owner:  # A forked child must not remove its parent's folder.
         shutil.rmtree(folder, ignore_errors=True)
 
 

@@ -1,8 +1,17 @@
-"""Whether an invariant was ever at stake: whether anything that it reads of a peer has changed.
+"""Detect invariants that hold vacuously, because nothing they read ever changes.
 
-It is put to stand-ins, which show each peer as it was after its first turn and note what is read.
-While these places keep their values and the peers stay the same, it reads nothing else, so later
-ticks only compare them.  Where that cannot be told, the invariant counts as at stake.
+For example, "there is at most one leader" proves nothing in a run where no peer ever changes its
+role. Reports give such an invariant the status `never at stake`. An invariant is *exercised* once
+any value that it reads from a node has changed.
+
+1. Each node is copied after its first turn. This copy is its *baseline*.
+2. The invariant is called an extra time, with proxies instead of nodes. The proxies return baseline
+   values and record which paths were read, such as `node.disk["term"]`.
+3. After each tick, the recorded paths are compared with the live nodes. As long as they are equal,
+   the invariant would read the same paths again, so step 2 does not have to be repeated.
+
+When in doubt, for example if the invariant does something that the proxies do not support, it
+counts as exercised. A missed warning is better than a false one.
 """
 
 import operator
@@ -28,21 +37,29 @@ from ringscope.nodes.runner import NodeRunner
 from ringscope.user_classes import closure_values
 from ringscope.workloads.model_states import identity_of
 
-#: The way from a node to a value: functions like `getattr`, each with its second argument.
+#: The steps from a node to one of its values. Each is applied as `getter(value, key, default)`. For
+#: example, `node.disk["term"]` is `((getattr, "disk"), (dict.get, "term"))`.
 _Place: TypeAlias = tuple[tuple[Callable[[Any, Any, Any], Any], Any], ...]
 
 _MISSING = object()
 _CONSTANTS = frozenset({int, bool, float, str, bytes, type(None)})
 _DICTS = frozenset({dict, defaultdict, Counter, OrderedDict})
-#: These change as time passes and peers start, whatever the code does.
+#: The simulator sets these attributes, so a change in them says nothing about the user's code.
 _GIVEN = "id", "now", "peers"
 
 
 class Stakes:
-    """Watches the invariants of one run until their first change.
+    """Tracks each invariant of one run until a value that it reads changes.
 
-    at_stake: gets the number of each that has had one; those in it are not watched.
-    unchanged: what each of the others reads, by its number; None: that has to be found out.
+    Invariants are identified by their index in `code.invariants`.
+
+    Args:
+        exercised: Indexes of the exercised invariants. The tracker adds to this set and skips the
+            invariants already in it, so a failure search can share one set between runs.
+
+    Attributes:
+        unchanged: Maps each invariant that is still tracked to the paths that it reads, or to None
+            if they have to be recorded at the next `check`.
     """
 
     def __init__(self, code: NodeCode, at_stake: set[int]) -> None:
@@ -51,18 +68,24 @@ class Stakes:
         self._external = {n: _external_state(code.invariants[n].function) for n in numbers}
         at_stake.update(number for number in numbers if self._external[number] is None)
         self.unchanged: dict[int, _Reads | None] = {n: None for n in numbers if n not in at_stake}
-        self._firsts: dict[int, Node] = {}  # by peer
+        self._firsts: dict[int, Node] = {}  # Keyed by peer number.
         self._running: list[NodeRunner] = []
         self._crashes = 0
 
     def check(
         self, running: list[NodeRunner], paused: Collection[int], crashed: Sequence[Node]
     ) -> bool:
-        """Look at the nodes after a tick; return whether it is the first, or has changed any."""
+        """Compare the nodes with their baselines at the end of a tick.
+
+        Returns True if the caller should report `unchanged`: on the first call, and whenever an
+        invariant has just become exercised. Always returns False once nothing is tracked.
+        """
         if not self.unchanged:
             return False
         is_first = not self._firsts
         if running != self._running or len(crashed) != self._crashes:
+            # A peer has started or stopped. The invariants get different arguments, so their read
+            # sets are out of date. A restarted peer keeps its original baseline.
             self._running, self._crashes = running, len(crashed)
             self.unchanged = dict.fromkeys(self.unchanged)
             for node in (*(one.node for one in running), *crashed):
@@ -92,34 +115,44 @@ class Stakes:
 
 
 class _Changed(BaseException):
-    """Ends a claim before it goes on with a value that the node no longer has."""
+    """Aborts an invariant that is about to use a baseline value which is out of date.
+
+    This is a `BaseException` so that `except Exception` in the user's code does not catch it.
+    """
 
 
 class _Reads:
-    """What one invariant reads.  firsts: by peer, a copy of its node after its first turn.
+    """The paths that one invariant reads, with their baseline values.
 
-    lasts: it reads no clock, and so the same in later ticks.
-    paused: the peers that it was told are paused; None if it does not ask.
+    Attributes:
+        is_reusable: False if the invariant reads `node.now`. It may then read other paths in a
+            later tick, so it has to be recorded again after every tick.
+        paused: The invariant's `paused` argument, or None if it has no such parameter.
     """
 
     def __init__(self, firsts: dict[int, Node]) -> None:
         self.lasts, self._firsts, self._is_changed = True, firsts, False
         self.paused: set[int] | None = None
-        #: By the id of a node and a place: that node, that place, and its first value.
+        #: Maps (id(node), path) to (live node, path, baseline value).
         self._places: dict[tuple[int, _Place], tuple[Node, _Place, object]] = {}
 
     def learn(
         self, claim: Claim, nodes: list[Node], paused: Collection[int], crashed: Sequence[Node]
     ) -> None:
-        """Put a claim to stand-ins of the nodes."""
+        """Call `invariant` with proxies for the nodes, and record what it reads.
+
+        If the invariant is false or raises an exception, it counts as exercised.
+        """
         if not (nodes or claim.sees_crashes):
             return
         extras = claim.extras(paused, self._stand_ins(crashed))
         self.paused = {*paused} if claim.sees_pauses else None
         try:
-            # What it prints was printed by the real call.  Threads would restore each other's None.
+            # Discard the output, which the real call has already printed. If stdout is None,
+            # another thread is in this block; redirecting again could leave it None for good.
             with redirect_stdout(None) if sys.stdout else nullcontext():
                 result = claim.function(self._stand_ins(nodes), **extras)
+            # An invariant that only uses `assert` returns None when it holds.
             self._is_changed |= not (result is None or result)
         except (Exception, SystemExit, _Changed):
             self._is_changed = True
@@ -128,14 +161,18 @@ class _Reads:
         return [_StandIn(self, node, (), self._firsts[node.id]) for node in nodes]
 
     def note(self, node: Node, place: _Place, first: object) -> None:
-        """Watch a place from now on; raises `_Changed` unless it has its `first` value."""
+        """Add `path` to the set. Raise `_Changed` if it is new and differs from `baseline`."""
         if (key := (id(node), place)) not in self._places:
             self._places[key] = node, place, first
             if _any_changed([self._places[key]]):
                 raise _Changed
 
     def show(self, node: Node, place: _Place, first: object) -> object:
-        """Return the value of a place, or a stand-in if a part of it may be all that is read."""
+        """Record a read of `path`, and return the value that the invariant should see.
+
+        Dicts and instances of the user's classes are wrapped in another proxy, and only their type
+        is recorded here. That way, a change to a key or field that is never read does not count.
+        """
         stand_in = _stand_in_for(cast(type, type(first)))
         if stand_in is None:
             self.note(node, place, first)
@@ -144,7 +181,7 @@ class _Reads:
         return stand_in(self, node, place, first)
 
     def have_changed(self) -> bool:
-        """Return whether a place has another value than at first."""
+        """Return whether a recorded value differs from its baseline, or recording has failed."""
         return self._is_changed or _any_changed(self._places.values())
 
 
@@ -153,10 +190,12 @@ def _any_changed(places: Iterable[tuple[Any, _Place, object]]) -> bool:
         for value, place, first in places:
             for get, name in place:
                 value = get(value, name, _MISSING)
+            # `==` may return an array, or be false for a copy of an object without `__eq__`. In
+            # both cases `identity_of`, which is slower, compares the contents.
             is_equal = value is first or (value == first) is True
             if not is_equal and identity_of(value) != identity_of(first):
                 return True
-    except Exception:  # a place may now lie within something else, and a value may be anything
+    except Exception:  # The path may no longer exist, and the user's `__eq__` may raise anything.
         return True
     return False
 
@@ -166,8 +205,9 @@ def _type_of(value: object, *_: object) -> type:
 
 
 class _StandIn:
-    """Stands for a node, or for an object at a `place` of it, whose `first` state it shows."""
+    """Returns the baseline attributes of a node, or of an object inside it, and records reads."""
 
+    # One slot with an unusual name, so that it does not hide an attribute of the user's class.
     __slots__ = ("_of_",)
 
     def __init__(self, reads: _Reads, node: Node, place: _Place, first: Any) -> None:
@@ -184,6 +224,7 @@ class _StandIn:
             return getattr(node, name)
         member = getattr(type(first), name, None)
         if isinstance(member, FunctionType | property) and _is_bound(first, name):
+            # Bind methods and properties to the proxy, so that their reads are recorded too.
             return member.__get__(self, type(first))
         value = reads.show(node, (*place, (getattr, name)), getattr(first, name, _MISSING))
         if value is _MISSING:
@@ -192,12 +233,12 @@ class _StandIn:
 
 
 def _is_bound(value: object, name: str) -> bool:
-    """Return whether a function of its class is no static method, and no attribute hides it."""
+    """Return False if `name` is a static method, or is shadowed by an instance attribute."""
     return getattr_static(value, name) is getattr(type(value), name)
 
 
 class _Value(_StandIn):
-    """Stands for an object within a node; an operator reads all of it."""
+    """A proxy for an object inside a node. `==`, `len` and similar operations read all of it."""
 
     __slots__ = ()
 
@@ -213,6 +254,7 @@ def _of_whole(function: Callable[..., Any]) -> Callable[..., Any]:
     )
 
 
+# Python looks up special methods on the class, so `__getattr__` cannot forward them.
 for _one in (bool, len, iter, hash, repr, str, format, reversed):
     setattr(_Value, f"__{_one.__name__}__", _of_whole(_one))
 for _name in ("eq", "ne", "lt", "le", "gt", "ge", "or"):
@@ -220,7 +262,7 @@ for _name in ("eq", "ne", "lt", "le", "gt", "ge", "or"):
 
 
 class _Dict(_Value):
-    """Stands for a dict, such as the disk, of which a claim may read only some keys."""
+    """A proxy for a dict. `get`, `[]` and `in` read one key, and other methods read all keys."""
 
     __slots__ = ()
 
@@ -230,6 +272,7 @@ class _Dict(_Value):
         return default if value is _MISSING else value
 
     def __getitem__(self, key: object) -> object:
+        # Indexing the baseline raises KeyError, or gives the default of a defaultdict or Counter.
         return self.get(key, self._of_[3][key])
 
     def __contains__(self, key: object) -> bool:
@@ -241,7 +284,9 @@ class _Dict(_Value):
 
 @lru_cache(maxsize=256)
 def _stand_in_for(cls: type) -> type[_Value] | None:
+    """Return the proxy class for values of type `cls`, or None if they are compared as a whole."""
     if issubclass(cls, Node):
+        # `_Reads.learn` catches this and counts the invariant as exercised.
         raise TypeError("what is read of a real node cannot be seen")
     if cls in _DICTS:
         return _Dict
@@ -250,13 +295,16 @@ def _stand_in_for(cls: type) -> type[_Value] | None:
 
 
 def _copy_of(node: Node, class_state: Iterable[str]) -> Node:
-    """Return a node with copies of the values of `node`; one that has none is like no other."""
+    """Return a deep copy of the state of `node`, without calling its `__init__`.
+
+    A value that cannot be copied is replaced by a unique object, so it always counts as changed.
+    """
     twin = object.__new__(type(node))
     for name in (*class_state, *vars(node), "disk", "members", "store"):
         if type(value := getattr(node, name, _MISSING)) not in _CONSTANTS:
             try:
                 value = deepcopy(value, {id(node): node}) if value is not _MISSING else value
-            except Exception:  # a node may hold anything, such as a generator
+            except Exception:  # For example, a generator cannot be copied.
                 value = object()
         if name in Node.__slots__:
             object.__setattr__(twin, name, value)
@@ -266,10 +314,10 @@ def _copy_of(node: Node, class_state: Iterable[str]) -> Node:
 
 
 def _external_state(function: Any) -> list[object] | None:
-    """Return the contents of the containers outside the nodes that an invariant uses.
+    """Return a comparable snapshot of the containers outside the nodes that an invariant uses.
 
-    An invariant may keep a history in one, but most are constants.  The result can be compared with
-    a later one.  It is None if the containers cannot be found or compared.
+    An invariant may keep a history in such a container, although most are constants. Returns None
+    if the containers cannot be found or compared.
     """
     if not isinstance(function := unwrap(getattr(function, "__func__", function)), FunctionType):
         return None

@@ -1,4 +1,4 @@
-"""Turns what a node does with its `store` into events, so that its author reports nothing."""
+"""Turn a node's use of its `store` into events, so that the user does not have to emit any."""
 
 from collections.abc import Callable
 from typing import Any
@@ -12,7 +12,7 @@ from ringscope.protocol.store.node import Emit
 
 
 class WatchedStore(dict[Any, Any]):
-    """A dict that records in `touched` the keys that were used, and whether to write them."""
+    """A dict that records accesses. `touched` maps each used key to whether it was written."""
 
     def __init__(self) -> None:
         self.touched: dict[Any, bool] = {}
@@ -50,13 +50,13 @@ for _name in ("update", "clear", "popitem", "__ior__"):
 
 
 def _is_refused(call: ClientCall, current: str | None) -> bool:
-    """Return whether a peer's copy does not allow an operation of the store."""
+    """Return whether a key-value operation must fail on a peer whose value is `current`."""
     one = call.started
     return not one.request and not OPERATIONS[one.kind].allows(current, one.operands)
 
 
 class StoreWatcher:
-    """The `store` of one node, and its `copies` as reported so far."""
+    """Emits events for one node's `store`. `copies` holds the contents as last reported."""
 
     def __init__(self, peer: int, clients: NodeClients, emit: Emit) -> None:
         self.store = WatchedStore()
@@ -64,14 +64,17 @@ class StoreWatcher:
         self._peer, self._clients, self._emit = peer, clients, emit
 
     def replace(self, content: Any) -> None:
-        """Take over the dict that the node has assigned to its `store`."""
+        """Copy `content`, which the node has assigned to `self.store`, into the watched store."""
         if type(content) not in (dict, WatchedStore):
             raise TypeError(f"self.store must be a plain dict, found a {type(content).__name__}")
         self.store.clear()
         self.store.update(content)
 
     def report(self, now: int, transaction: int) -> None:
-        """Report what a handler did with the store while it handled this operation (0: none)."""
+        """Emit events for the keys that were read or written since the last call.
+
+        `transaction` is the client operation that the node was handling, or 0 if there was none.
+        """
         touched, self.store.touched = self.store.touched, {}
         for used, is_written in touched.items():
             key = as_text(used)
@@ -84,7 +87,8 @@ class StoreWatcher:
             writes = call is not None and call.started.writes
             if call and writes and (call.value == new or writer is None):
                 writer = call
-            # A write may come by way of a log, in a message that belongs to no operation.
+            # A write may arrive through a replicated log, in a message that belongs to no
+            # operation.
             is_write = writer is not None and writer.started.transaction in self._clients.recent
             if writer and is_write and (new != old or (is_written and writer is call and new)):
                 self._answer(now, writer, True, writer.value)
@@ -96,7 +100,7 @@ class StoreWatcher:
                 self._change(now, key, new, writer, is_write)
 
     def _value(self, key: str, entry: object) -> str | None:
-        """Return the client's value in an entry such as `(version, value)`; None: a tombstone."""
+        """Extract the client's value from an entry like `(version, value)`. None means deleted."""
         if entry is None or type(entry) is str:
             return entry
         fields = getattr(entry, "__dict__", None) or entry

@@ -1,4 +1,4 @@
-"""Values of users' code: as text that is the same in every process, and as messages."""
+"""Convert a node's values to text that is the same in every process, and pack its messages."""
 
 import pickle
 import re
@@ -11,21 +11,21 @@ from typing import Any
 
 import cloudpickle
 
-#: Characters of a value that are shown.
+#: The maximum number of characters that are shown of a value.
 SHOWN_CHARACTERS = 120
-#: Levels of containers inside containers that are described; this also ends cycles.
+#: How many levels of nested containers are described. This also cuts off cycles.
 _DEPTH = 6
 _SCALARS = (str, int, float, bytes)
 _PLAIN = frozenset({*_SCALARS, bool, type(None)})
-#: The most elements of a container that is described whole, even if only its beginning is shown.
+#: A container of up to this many scalars is described in full, even if only its start is shown.
 _FEW = 16
 _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+")
 
 
 def describe(value: object, depth: int = _DEPTH, room: int = sys.maxsize) -> str:
-    """Return `value` like `repr`, but with sets in order and without addresses.
+    """Return text like `repr(value)`, but with sorted sets and without memory addresses.
 
-    room: characters that matter; a longer text may lack elements after them.
+    `room` is the number of characters that the caller needs. Elements beyond that may be omitted.
     """
     if value is None or isinstance(value, _SCALARS):
         return repr(value)
@@ -36,7 +36,7 @@ def describe(value: object, depth: int = _DEPTH, room: int = sys.maxsize) -> str
     inner = partial(describe, depth=depth - 1, room=room)
     if isinstance(value, dict):
         return "{" + _joined((f"{inner(k)}: {inner(v)}" for k, v in value.items()), room) + "}"
-    if isinstance(value, set | frozenset):  # the order depends on the whole text of each element
+    if isinstance(value, set | frozenset):  # Sorting needs the full text of each element.
         is_flat = {*map(type, value)}.issubset(_SCALARS)
         parts = map(repr if is_flat else partial(describe, depth=depth - 1), value)
         return "{" + _joined(sorted(sorted(parts), key=len), room) + "}"
@@ -62,12 +62,12 @@ def _is_like_repr(value: Any) -> bool:
 
 
 def is_plain_container(value: object) -> bool:
-    """Return whether a value in a node's class becomes an attribute of each peer."""
+    """Return whether `value` is a list, dict or set, which each peer copies from its class."""
     return isinstance(value, list | dict | set)
 
 
 def _joined(parts: Iterable[str], room: int) -> str:
-    """Return the parts with commas, up to the first one that ends beyond `room`."""
+    """Join `parts` with commas, and stop as soon as the text is longer than `room`."""
     taken, length = [], -len(", ")
     for part in parts:
         taken.append(part)
@@ -77,37 +77,38 @@ def _joined(parts: Iterable[str], room: int) -> str:
 
 
 def without_addresses(text: str) -> str:
-    """Return `text` without addresses of objects, which differ from run to run."""
+    """Remove memory addresses such as " at 0x7f12" from `text`, since they differ between runs."""
     return _ADDRESS.sub("", text)
 
 
 def as_text(value: object) -> str:
-    """Return a text as it is, and any other value described."""
+    """Return a string unchanged, and `describe(value)` for any other value."""
     return value if type(value) is str else describe(value)
 
 
 def shorten(text: str) -> str:
-    """Return `text`, or its beginning if it is too long to be shown."""
+    """Cut `text` to `SHOWN_CHARACTERS` characters, ending with an ellipsis if it was longer."""
     return text if len(text) <= SHOWN_CHARACTERS else text[: SHOWN_CHARACTERS - 1] + "…"
 
 
 def short_text(value: object) -> str:
-    """Return the beginning of `as_text`, without describing the rest of a long container."""
+    """Return `shorten(as_text(value))`, without converting all of a long container."""
     return shorten(value if type(value) is str else describe(value, room=SHOWN_CHARACTERS))
 
 
 class SetText:
-    """The `short_text` of a set at one time after another.
+    """Computes the `short_text` of one large set incrementally, as the set changes.
 
-    Any element may come first, so all count; but while the set only grows, only new ones are read.
+    The text is sorted, so it depends on every element. While the set only grows, only the new
+    elements have to be converted.
     """
 
     def __init__(self) -> None:
         self._known: set[object] = set()
-        self._first: set[object] = set()  # enough of them to fill the text
+        self._first: set[object] = set()  # The elements that sort first, enough to fill the text.
 
     def of(self, value: set[object]) -> str:
-        """Return the text of the set as it is now."""
+        """Return the shortened text of the set's current contents."""
         added = value - self._known
         if len(value) - len(added) < len(self._known):
             self._known, self._first, added = set(), set(), value
@@ -127,10 +128,11 @@ def _is_constant(value: object) -> bool:
 
 
 class NodeMessage:
-    """A message between nodes; see `emulnet.message.Message`.
+    """A message between a user's nodes. It implements `emulnet.message.Message`.
 
-    transaction: the client operation that was being handled when it was sent.
-    body: its fields, packed so that sender and receivers share nothing.
+    Attributes:
+        transaction: The client operation that was being handled when the message was sent, or 0.
+        body: The pickled fields, so that the sender and the receivers share no objects.
     """
 
     __slots__ = ("body", "keys", "kind", "transaction")
@@ -143,31 +145,32 @@ class NodeMessage:
         return self.kind, self.transaction, describe(self.fields())
 
     def fields(self) -> dict[str, Any]:
-        """Return a copy of its fields."""
+        """Return a fresh copy of the message's fields."""
         fields: dict[str, Any] = pickle.loads(self.body)
         return fields
 
     def details(self) -> str:
-        """Return it like `text`, with more room for each field."""
+        """Format the message like `text`, but shorten each field separately to show more."""
         fields = (f"{name}={shorten(describe(one))}" for name, one in self.fields().items())
         return f"{self.kind}({', '.join(fields)})"
 
     def text(self) -> str:
-        """Return it as in `vote(term=3)`."""
+        """Format the message as a short call, such as `vote(term=3)`."""
         fields = ", ".join(f"{name}={describe(value)}" for name, value in self.fields().items())
         return f"{self.kind}({shorten(fields)})"
 
 
 def describe_error(error: BaseException) -> str:
-    """Return type and text of an exception, in one line."""
+    """Return the type and the message of an exception on one line."""
     text = " ".join(str(error.msg if isinstance(error, SyntaxError) else error).split())
     return f"{type(error).__name__}: {without_addresses(text)[:400]}".removesuffix(": ")
 
 
 def kind_name(kind: object, members: Container[str]) -> str:
-    """Return the kind of a message as the name of its handler among `members` has it.
+    """Return the string for a message kind, so that its handler is called `on_` plus that string.
 
-    A member of an enum stands for its value, if that is a text, or for its name.
+    For an enum member, try its string value and then its name, and prefer the one that has a
+    handler among the class's `members`.
     """
     names = [f"{kind}"]
     if isinstance(kind, Enum):
@@ -177,11 +180,11 @@ def kind_name(kind: object, members: Container[str]) -> str:
 
 
 def pack(kind: str, fields: dict[str, Any]) -> bytes:
-    """Return the body of a message; raises `TypeError` with the field that cannot be copied."""
+    """Pickle the fields of a message. Raise `TypeError` naming any field that cannot be pickled."""
     try:
         return pickle.dumps(fields, 4)
     except (pickle.PicklingError, TypeError, AttributeError):
-        pass  # such as an object of a class from a notebook, in another process
+        pass  # For example, an instance of a notebook's class in a worker needs cloudpickle.
     for name, value in fields.items():
         try:
             cloudpickle.dumps(value)
@@ -195,7 +198,7 @@ def pack(kind: str, fields: dict[str, Any]) -> bytes:
 
 
 def targets_of(to: Any) -> Iterable[Any]:
-    """Return the peers that `Node.send` was given, in an order that is the same in every run."""
+    """Return the `to` argument of `Node.send` as an iterable of peers in a deterministic order."""
     if isinstance(to, str) or not isinstance(to, Iterable):
         return (to,)
     return sorted(to) if isinstance(to, set | frozenset) else to

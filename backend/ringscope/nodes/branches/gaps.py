@@ -1,4 +1,4 @@
-"""What runs have left out of a node's code: lines, and outcomes of conditions."""
+"""Report the lines of a node that no run reached, and the conditions that never varied."""
 
 from collections.abc import Iterable, Iterator, Sequence
 from functools import lru_cache
@@ -11,17 +11,19 @@ from ringscope.nodes.branches.probes import Function
 from ringscope.nodes.branches.recorder import probed_code
 from ringscope.nodes.loading.code import NodeCode
 
-#: Methods that are called to show a node, which a search does not do.
+#: Methods that only display a node. The failure search never calls them.
 _FOR_SHOW = "_look_", "__repr__", "__str__", "__format__"
-#: Characters of code that a line of text shows.
+#: The maximum number of characters of code that are quoted for a gap.
 _SHOWN = 50
 
 
 class Gap(msgspec.Struct, frozen=True):
     """Lines that were never reached, or a condition that always had the same outcome.
 
-    file: for a class of a notebook its name; the lines are then those of the function's cell.
-    text: the first of the lines, or the condition.
+    Attributes:
+        file: The file name. For a class from a notebook this is the class name, and line numbers
+            refer to the cell that defines the function.
+        text: The source of the first unreached line, or of the condition.
     """
 
     kind: Literal["never-reached", "always-true", "always-false"]
@@ -39,11 +41,14 @@ class Gap(msgspec.Struct, frozen=True):
 
 
 class CodeCoverage(msgspec.Struct, frozen=True):
-    """How much of a node's protocol runs have reached; all is 0 if its text is unknown.
+    """How much of a node's protocol code the runs covered. All counts are 0 without its source.
 
-    lines: number of those on which a statement begins; reached_lines: of these, the executed ones.
-    conditions: number of the operands of tests; varied_conditions: those that were true and false.
-    gaps: in the order of the files.
+    Attributes:
+        lines: The number of lines on which a statement begins.
+        reached_lines: How many of these lines were executed.
+        conditions: The number of conditions. Each operand of `and` and `or` counts separately.
+        varied_conditions: How many conditions were true at least once and false at least once.
+        gaps: The code that was not covered, in source order.
     """
 
     lines: int = 0
@@ -53,7 +58,10 @@ class CodeCoverage(msgspec.Struct, frozen=True):
     gaps: Sequence[Gap] = ()
 
     def describe(self, most: int | None = None) -> Iterator[str]:
-        """Yield the counts, then `most` of the gaps, lines before conditions; None: all."""
+        """Yield the lines of a report: the counts, then up to `most` gaps (all if it is None).
+
+        Unreached lines are listed before conditions.
+        """
         if not self.lines:
             return
         lines = f"Lines reached: {self.reached_lines} of {self.lines}."
@@ -65,9 +73,9 @@ class CodeCoverage(msgspec.Struct, frozen=True):
             yield f"  and {rest} more"
 
 
-@lru_cache(maxsize=8)  # a search asks after each batch, and most add nothing
+@lru_cache(maxsize=8)  # A search calls this after every batch, usually with the same branches.
 def code_coverage(code: NodeCode, taken: frozenset[int]) -> CodeCoverage:
-    """Return what runs have reached that have `taken` these branches."""
+    """Compute the coverage of `code` from the numbers of the branches that were `taken`."""
     lines = missed = conditions = varied = 0
     gaps: tuple[Gap, ...] = ()
     for function in protocol_functions(code):
@@ -107,10 +115,11 @@ def _fixed_conditions(function: Function, taken: frozenset[int], file: str) -> I
 
 @lru_cache(maxsize=8)
 def protocol_functions(code: NodeCode) -> Sequence[Function]:
-    """Return the methods of a node and the functions that these name, if they have probes.
+    """Return the functions that count for coverage: the node's methods and the functions they use.
 
-    Left out are those that ran at import, where nothing is recorded, and those that only judge or
-    show the node: its claims, the model of its workload, `_look_`, and their helpers.
+    This omits functions without probes, and functions that ran at import, when nothing is recorded.
+    It also omits code that only checks or displays the node: invariants, liveness conditions, the
+    workload's model, `_look_`, and their helpers.
     """
     probed = probed_code(code)
     functions = [one for one in probed.functions if (one.file, one.lines[0]) in probed.places]
@@ -135,7 +144,7 @@ def _names(function: Function) -> list[str]:
 
 
 def _closure(roots: Iterable[Function], functions: Sequence[Function]) -> set[Function]:
-    """Return `roots` with the `functions` that these name or whose class they name, and so on."""
+    """Return `roots` and all `functions` that they refer to, transitively, by name or by class."""
     found = {*roots}
     new = [*found]
     while new:

@@ -1,8 +1,9 @@
-"""Puts probes into the syntax tree of a user's file; a probe records the number of its branch.
+"""Insert probes into the syntax tree of a user's file. A probe records that its branch was taken.
 
-There is one at the start of each function, two on each operand of a condition, and one wherever
-else control can arrive in several ways.  Which statements were executed follows from these.  Probes
-add no line, no variable and no call of Python, so tracebacks and `locals()` stay what they are.
+There is one probe at the start of each function, two on each operand of a condition, and one at
+every other point that control can reach in several ways. That is enough to tell which statements
+were executed. Probes add no lines, variables or Python frames, so tracebacks and `locals()` do not
+change.
 """
 
 import ast
@@ -14,17 +15,21 @@ from typing import NamedTuple, TypeAlias
 
 from ringscope.randomness import stream_key
 
-#: The constant that a probe calls `add` of.  It is replaced in the compiled code.
+#: A probe is `PLACEHOLDER.add(branch)`. After compiling, the recorder replaces this constant.
 PLACEHOLDER = "<the recorder of branches>"
 
-#: Control gets to some place only after one of these branches.
+#: The numbers of the branches that lead to a point in the code. One of them must be taken to reach
+#: it.
 Ways: TypeAlias = tuple[int, ...]
 _Function: TypeAlias = ast.FunctionDef | ast.AsyncFunctionDef
 _JUMPS = ast.Return, ast.Raise, ast.Break, ast.Continue
 
 
 class Statement(NamedTuple):
-    """lines: its own, without those of the statements inside it; text: the first one."""
+    """A statement of the user's code, and the branches (`ways`) that lead to it.
+
+    `lines` excludes the lines of nested statements. `text` is the source of the first line.
+    """
 
     lines: range
     text: str
@@ -32,7 +37,7 @@ class Statement(NamedTuple):
 
 
 class Condition(NamedTuple):
-    """An operand of `and`, `or` and `not` in a test, or a whole test; with its two branches."""
+    """A test, or one operand of `and` or `or` in a test, with the numbers of its two branches."""
 
     line: int
     text: str
@@ -42,10 +47,13 @@ class Condition(NamedTuple):
 
 @dataclass(eq=False)
 class Function:
-    """A function or method with all that is nested in it.
+    """A function or method of the user's code, including any nested functions.
 
-    name: with its classes, as in `Raft.on_vote`; lines: from its first decorator on.
-    mentions: the names of the variables and attributes in it, and in the globals that it uses.
+    Attributes:
+        name: The qualified name, such as `Raft.on_vote`.
+        lines: The line numbers, starting at the first decorator.
+        mentions: The variable and attribute names in the function, and in the definitions of the
+            globals that it uses.
     """
 
     file: str
@@ -57,10 +65,11 @@ class Function:
 
 
 def add_probes(tree: ast.Module, file: str, text: str, names: Counter[str]) -> list[Function]:
-    """Put probes into all functions of `tree`, which was parsed from `text`, and return these.
+    """Insert probes into all functions of `tree`, parsed from `text`, and return the functions.
 
-    names: counts the functions of each name in all files.  The numbers of branches follow from
-    that, and not from lines: a class of a notebook is the same node after a change of a comment.
+    `names` counts the functions of each name across all files, and is updated here. Branch numbers
+    are derived from the name and this count instead of line numbers, because a class from a
+    notebook is still the same node after a comment is edited.
     """
     functions, lines = [], text.encode().splitlines()
     assigned = _assigned_globals(tree)
@@ -77,7 +86,7 @@ def add_probes(tree: ast.Module, file: str, text: str, names: Counter[str]) -> l
 
 
 def _assigned_globals(tree: ast.Module) -> dict[str, frozenset[str]]:
-    """Return by global variable what its value mentions, as a table mentions its functions."""
+    """Map each global variable to the names in its value, such as the functions in a table."""
     return {
         target.id: _mentions(one)
         for one in tree.body
@@ -102,19 +111,19 @@ def _functions(node: ast.AST, prefix: str) -> Iterator[tuple[str, _Function]]:
 
 
 class _Prober:
-    """Changes the body of one function, and fills in its statements and conditions."""
+    """Inserts probes into one function, and fills in its `statements` and `conditions`."""
 
     def __init__(self, function: Function, lines: Sequence[bytes], first_branch: int) -> None:
         self._function, self._lines, self._branches = function, lines, count(first_branch)
 
     def enter(self, body: list[ast.stmt]) -> None:
-        """Put probes into a block, and one at its start."""
+        """Insert a probe at the start of a block, and probes into its statements."""
         branch, first = next(self._branches), body[0]
         self._block(body, (branch,))
         body.insert(_is_docstring(first), _probe_at(first, branch))
 
     def _block(self, body: list[ast.stmt], ways: Ways) -> Ways:
-        """Put probes into a block that is reached in these `ways`; return the ways to its end."""
+        """Add probes to a block entered by the branches `ways`. Return those reaching its end."""
         statements, body[:] = [*body], []
         for statement in statements:
             body.append(statement)
@@ -131,7 +140,7 @@ class _Prober:
                 self._compound(statement, ways)
                 ways = (next(self._branches),)
                 body.append(_probe_at(statement, *ways))
-            elif not isinstance(statement, ast.Assert):  # whose test is meant to be always true
+            elif not isinstance(statement, ast.Assert):  # An assertion is meant to be always true.
                 self._expressions(statement)
                 ways = () if isinstance(statement, _JUMPS) else ways
         return ways
@@ -159,7 +168,7 @@ class _Prober:
             self.enter(otherwise)
 
     def _test(self, test: ast.expr, ways: Ways) -> tuple[ast.expr, Ways, Ways]:
-        """Return a test with probes, the ways in which it is true, and those in which it is not."""
+        """Return (`test` with probes, branches where it is true, branches where it is false)."""
         match test:
             case ast.Constant():
                 return test, ways, ways
@@ -214,7 +223,7 @@ def _is_compound(statement: ast.stmt) -> bool:
 
 
 def _own_lines(statement: ast.stmt) -> range:
-    """Return the lines of a simple statement, or those of the head of a compound one."""
+    """Return all lines of a simple statement, or the header lines of a compound statement."""
     if not _is_compound(statement):
         return range(statement.lineno, _end(statement))
     head = (one for one in ast.iter_child_nodes(statement) if isinstance(one, ast.expr))

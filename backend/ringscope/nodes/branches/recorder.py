@@ -1,7 +1,6 @@
-"""Lets the functions of a node record their branches for a while.
+"""Temporarily replace a node's functions with versions that record the branches they take.
 
-Only their `__code__` is exchanged, so the node is not executed a second time, and all other runs
-have no probes.
+Only `__code__` is swapped. The user's files are not executed again, and other runs have no probes.
 """
 
 import ast
@@ -19,7 +18,7 @@ from ringscope.parallel.locks import USERS_CODE
 
 
 class _Recorder:
-    """What probes call: `add` takes the number of a branch, and returns None."""
+    """The object that probes call. `add` takes a branch number and must return None."""
 
     __slots__ = ("add",)
 
@@ -34,10 +33,12 @@ RECORDER = _Recorder()
 
 
 class ProbedCode:
-    """The code of a node with probes.  A function whose text is unknown gets none.
+    """A node's functions compiled with probes. Functions whose source is unknown are skipped.
 
-    functions: all that the texts define; replacements: by function of the node, its probed code.
-    places: file and first line of each function with a replacement.
+    Attributes:
+        functions: All functions that the instrumented files define.
+        replacements: Maps each function of the node to its code object with probes.
+        places: The file and first line of each function in `replacements`.
     """
 
     def __init__(self, code: NodeCode) -> None:
@@ -46,7 +47,8 @@ class ProbedCode:
         self.places: set[tuple[str, int]] = set()
         names = Counter[str]()
         claims = [one.function for one in (*code.invariants, *code.eventualities)]
-        # Claims run in every tick, and two lambdas in one line cannot be told apart.
+        # Skip invariants and liveness conditions, which run in every tick. Skip lambdas too,
+        # because two on the same line cannot be told apart.
         named = (one for one in code.functions if one.__code__.co_name != "<lambda>")
         files = {one: _file_of(one.__code__, code) for one in named if one not in claims}
         for file, text in sorted(code.texts.items()):
@@ -66,21 +68,24 @@ class ProbedCode:
 
 @lru_cache(maxsize=8)
 def probed_code(code: NodeCode) -> ProbedCode:
-    """Return the one `ProbedCode` of a node."""
+    """Return the cached `ProbedCode` of a node."""
     return ProbedCode(code)
 
 
 def exclusively(code: NodeCode | None) -> AbstractContextManager[object]:
-    """Return the context in which a thread may play a node while another one is `probing` it."""
+    """Return the lock to hold while running `code`, in case another thread is `probing` it.
+
+    If `code` has no Python functions, return a context manager that does nothing.
+    """
     return USERS_CODE if code and code.functions else nullcontext()
 
 
 @contextmanager
 def probing(code: NodeCode) -> Iterator[None]:
-    """Let the node call the `RECORDER` in this block.
+    """Make the node report the branches that it takes to `RECORDER` inside this block.
 
-    The block begins with the node's caches and other shared objects as they were loaded, so that
-    its branches do not depend on what the process has played before.
+    The node's caches and other shared objects are first reset to their state after loading, so that
+    the branches do not depend on earlier runs in this process.
     """
     with exclusively(code), code.shared.as_loaded():
         replacements = probed_code(code).replacements
@@ -95,9 +100,10 @@ def probing(code: NodeCode) -> Iterator[None]:
 
 
 def _file_of(function: CodeType, code: NodeCode) -> str | None:
-    """Return the key of the one text that has a function; None if that is not certain.
+    """Return the key in `code.texts` of the source that defines `function`, or None if unsure.
 
-    A class loses the names of its files on its way to a worker, so its functions go by content.
+    A class loses its file names when it is sent to a worker, so its functions are matched by
+    content.
     """
     files = (one for one in code.texts if not code.sources or one == function.co_filename)
     found = [one for one in files if is_compiled_from(function, code.texts[one])]

@@ -1,1 +1,6 @@
-"""Finds out what a node's code does: which services it uses, and what its peers share."""
+"""Analyse a node's code: which features it uses, and whether it can break determinism.
+
+`feature_use` detects the use of `members`, `replicas` and `disk`. `shared` finds state that all
+peers share, and `outside` detects real clocks and unseeded randomness. `complaints` turns these
+findings into messages.
+"""

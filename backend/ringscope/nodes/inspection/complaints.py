@@ -1,4 +1,4 @@
-"""The sentences that name shared state, a real clock and global randomness with their lines."""
+"""Build the error messages about shared state, the real clock and unseeded randomness."""
 
 import ast
 import linecache
@@ -11,7 +11,11 @@ from ringscope.phrasing import join_words
 
 
 def outside_complaint(code: NodeCode, calls: Iterable[OutsideCall]) -> str | None:
-    """Return the sentence on the first call whose result is used, with the lines of the like."""
+    """Return a message about the first use of the real clock or of unseeded randomness.
+
+    The message also lists the lines of similar calls. Calls whose result is only printed are
+    ignored. Returns None if no other call remains.
+    """
     used = [one for one in calls if not _only_prints(code, one)]
     if not used:
         return None
@@ -26,7 +30,10 @@ def outside_complaint(code: NodeCode, calls: Iterable[OutsideCall]) -> str | Non
 
 
 def sharing_complaint(code: NodeCode, label: Label, change: tuple[str, int] | None) -> str:
-    """Return the sentence on a shared object; `change`: file and line that change it, if known."""
+    """Return a message saying that the node modifies an object which all peers share.
+
+    `change` is the file and line that modifies the object, or None if that is unknown.
+    """
     file = code.shared.files.get(label.module, "")
     line = _definition(_source(code, file), label) if file else None
     defined = f"{code.file_name(file)}:{line}" if line else ""
@@ -39,7 +46,7 @@ def sharing_complaint(code: NodeCode, label: Label, change: tuple[str, int] | No
 
 
 def class_state_warnings(code: NodeCode, changed: Iterable[MutableObject]) -> Iterator[str]:
-    """Yield a sentence on each of these places that is in the class of the node or its workload."""
+    """Yield a warning for each changed object that is a class attribute of the node or workload."""
     classes = tuple(f"{one.__name__}." for one in (*code.cls.__mro__, *code.model_classes))
     for place in changed:
         name = place.label_of_change(code.shared.initial[place]).name
@@ -54,7 +61,7 @@ def _only_prints(code: NodeCode, call: OutsideCall) -> bool:
 
 
 def _definition(source: str, label: Label) -> int | None:
-    """Return the line that binds a name: the outermost one, or the nearest to its function."""
+    """Return the line that defines `label.word`: the nearest to `label.near`, or the outermost."""
     try:
         nodes = ast.walk(ast.parse(source))
     except SyntaxError:

@@ -1,7 +1,7 @@
-"""What a node does with `members`, `replicas` and `disk`, from which its checks follow.
+"""Detect whether a node uses `members`, `replicas` and `disk`. This decides which checks apply.
 
-Its class may declare that.  Otherwise a few peers are tried, and it is observed.  Code that they do
-not reach may still run in another scenario, so there a mention counts.
+The class may declare its use. Otherwise a few peers are observed in a short trial run. Code that
+the trial does not reach may still run in another scenario, so there it is enough to mention a name.
 """
 
 import warnings
@@ -20,20 +20,25 @@ from ringscope.nodes.values import kind_name
 from ringscope.user_classes import own_copies
 
 _PEERS, _TICKS = range(1, 6), 40
-#: By tick, the value that clients write; a workload may want either type.
+#: Maps each tick with client operations to the value to write. A workload may need either type.
 _VALUES = {1: "1", 30: "1", 35: 1}
-#: The trial ends after as many messages and handlers, or exceptions.
+#: The trial ends after this many messages and handler calls, or after this many exceptions.
 _MAX_CALLS, _MAX_ERRORS = 3_000, 10
 
 
 class FeatureUse(NamedTuple):
     """Which features of `Node` a class uses.
 
-    keeps_members: it sets `members` itself; uses_members: it reads them, or `replicas`.
-    uses_ring: it calls `replicas`; uses_disk: it reads or sets `disk`.
-    are_observed: False if these are only what release 0.8 assumed from the names in its code.
-    leaves_suspicion: its `members` have ticks and it sets no `suspects`, so `T_FAIL` decides these.
-    has_fixed_ring: it calls `replicas`, but declares that it uses no members.
+    Attributes:
+        keeps_members: The node assigns `members` itself.
+        uses_members: The node reads `members` or calls `replicas`.
+        uses_ring: The node calls `replicas`.
+        uses_disk: The node reads or assigns `disk`.
+        are_observed: False if the features were only guessed from names in the code, as release 0.8
+            did.
+        leaves_suspicion: `members` maps peers to ticks and the node sets no `suspects`, so
+            Ringscope derives the suspects from `T_FAIL`.
+        has_fixed_ring: The node calls `replicas`, but declares `uses_members = False`.
     """
 
     keeps_members: bool
@@ -46,7 +51,7 @@ class FeatureUse(NamedTuple):
 
     @classmethod
     def of(cls, uses: Iterable[str], are_observed: bool = True) -> "FeatureUse":
-        """Return the features of a node with these `uses`; see `Mentions.uses`."""
+        """Build the features from strings such as "disk" and "members=". See `Mentions.uses`."""
         found = {*uses}
         reads = not found.isdisjoint(("members", "replicas"))
         used = "members=" in found, reads, "replicas" in found, "disk" in found
@@ -56,15 +61,19 @@ class FeatureUse(NamedTuple):
 def features_of(
     cls: type[Node], members: Mapping[str, Any], operations: Iterable[str], mentions: Mentions
 ) -> FeatureUse:
-    """Return the features of a class with these `members`; this changes its shared state."""
-    # A name that the node's own code uses is the author's setting, as in a node for release 0.8.
+    """Detect which features a node class uses, by running it in a short trial.
+
+    The trial executes the user's code, so it may modify state that the class shares.
+    """
+    # If the node's own code uses such a name, it is not a declaration. Nodes for release 0.8 may do
+    # so.
     names = [name for name in FeatureUse._fields[:4] if not mentions.has_name(name)]
     declared = {name: members[name] for name in names if type(members.get(name)) is bool}
     keeps = declared.get("keeps_members", "members=" in mentions.uses())
 
     def observe(keeps: bool) -> set[str]:
         trial = _Trial(members, operations, keeps)
-        with silence(), suppress(Exception):  # a real run says what is wrong
+        with silence(), suppress(Exception):  # A real run will report the error.
             trial.play(cls)
         return trial.uses
 
@@ -87,9 +96,10 @@ def features_of(
 
 
 class _Trial:
-    """Peers on a perfect network, whose clients try each operation, and of which one crashes.
+    """A short run on a fault-free network, in which clients try each operation and a peer crashes.
 
-    uses: what they have done; see `Mentions.uses`, and `ages` for `leaves_suspicion`.
+    `uses` collects the features seen, named as in `Mentions.uses`, plus "ages" for
+    `leaves_suspicion`.
     """
 
     def __init__(self, members: Mapping[str, Any], operations: Iterable[str], keeps: bool) -> None:
@@ -124,7 +134,10 @@ class _Trial:
         self._call(peers[1].handler("leave"))
 
     def _shows_ages(self, node: Node) -> bool:
-        """Look at a node without running its code, and without a use that counts as its own."""
+        """Return whether `members` may hold last-heard ticks, and the node has no `suspects`.
+
+        This must neither run the node's code nor be recorded as a use of `members`.
+        """
         is_own = "members" in self.members
         members = getattr_static(node, "members") if is_own else vars(Node)["members"].__get__(node)
         has_ticks = isinstance(members, dict) and int in map(type, dict.values(members))
@@ -161,7 +174,7 @@ class _Trial:
 
 
 class _TrialRunner:
-    """Stands for the `NodeRunner` of a peer."""
+    """A minimal replacement for `NodeRunner` during the trial."""
 
     def __init__(self, trial: _Trial, cls: type[Node], peer: int, keeps: bool) -> None:
         self._trial, self._peer = trial, peer
@@ -175,7 +188,7 @@ class _TrialRunner:
             setattr(node, name, value)
 
     def __getattr__(self, name: str) -> Callable[..., None]:
-        """Let all else that a node asks for have no effect."""
+        """Make every other runner method, such as `answer`, do nothing."""
         return lambda *arguments: None
 
     def handler(self, name: str) -> Any:
@@ -205,5 +218,5 @@ class _TrialRunner:
         return _PEERS[:3]
 
 
-#: Names of release 0.9.
+#: Aliases for the names in release 0.9.
 Habits, habits_of = FeatureUse, features_of

@@ -1,6 +1,6 @@
-"""Where a node's methods, and the functions that they call, name `members`, `replicas` or `disk`.
+"""Search the bytecode of a node and its helpers for `members`, `replicas` and `disk`.
 
-Release 0.8 took that for what a node does, and so do the runs that were made with it.
+Release 0.8 decided from these mentions alone which features a node uses. Its stored runs still do.
 """
 
 from collections.abc import Collection, Container, Iterator
@@ -18,7 +18,12 @@ _JUMPS = frozenset({*hasjrel, *hasjabs})
 
 
 class _Mention(NamedTuple):
-    """is_set: on the first argument; is_conditional: its line can be executed without it."""
+    """One occurrence of `members`, `replicas` or `disk` in the bytecode.
+
+    Attributes:
+        is_set: It is an assignment to an attribute of `self`, or of the first parameter.
+        is_conditional: Its line can be executed without reaching it.
+    """
 
     name: str
     is_set: bool
@@ -28,7 +33,11 @@ class _Mention(NamedTuple):
 
 
 class Mentions:
-    """Those of the class `cls`, which has the names `members`; codes: all that was read."""
+    """The names that a node class and its helper functions use, found without running them.
+
+    `members` has the names that the class defines. `codes` lists all code objects that were
+    searched.
+    """
 
     def __init__(self, cls: type[Node], members: Collection[str]) -> None:
         self.codes, self._members = list(_reachable_code(cls, set())), members
@@ -36,17 +45,18 @@ class Mentions:
         self._codes = {one.code for one in self._found}
 
     def has_name(self, name: str) -> bool:
-        """Return whether any of that code reads or sets an attribute or a global of this name."""
+        """Return whether the node's code reads or sets an attribute or a global called `name`."""
         return any(name in code.co_names for code in self.codes)
 
     def is_in(self, code: CodeType) -> bool:
-        """Return whether `code` has a mention."""
+        """Return whether `code` mentions `members`, `replicas` or `disk`."""
         return code in self._codes
 
     def uses(self, executed: Container[tuple[object, int | None]] = ()) -> set[str]:
-        """Return what is named: `members`, `replicas`, `disk`, and `members=` for setting those.
+        """Return the mentioned features: "members", "replicas", "disk" or "members=" (assigned).
 
-        executed: code and number of the lines whose effect is known, so that they do not count.
+        Mentions on the (code, line) pairs in `executed` are ignored, because a trial has already
+        shown what these lines do.
         """
         left = [m for m in self._found if m.is_conditional or (m.code, m.line) not in executed]
         assigned = {one.name for one in left if one.is_set} | {*self._members}
@@ -71,7 +81,7 @@ def _mentions(code: CodeType) -> Iterator[_Mention]:
 
 
 def _reachable_code(value: Any, seen: set[int]) -> Iterator[CodeType]:
-    """Yield the code of a class, with that of the functions which it uses in its module."""
+    """Yield the code objects of a class, and of the functions that it uses from the same module."""
     value = getattr(value, "fget", None) or getattr(value, "__func__", value)
     if id(value) in seen or value is Node:
         return
@@ -86,7 +96,7 @@ def _reachable_code(value: Any, seen: set[int]) -> Iterator[CodeType]:
         codes = list(nested_code(value.__code__))
         yield from codes
         used = [value.__globals__.get(name) for code in codes for name in code.co_names]
-        used += closure_values(value)  # as under a decorator
+        used += closure_values(value)  # A decorator keeps the original function in a closure.
         inner = [one for one in used if isfunction(one) and one.__module__ == value.__module__]
     for one in inner:
         yield from _reachable_code(one, seen)

@@ -1,4 +1,7 @@
-"""Sees a node read the real clock or draw global randomness, however it has imported them."""
+"""Detect when a node reads the real clock or uses unseeded randomness.
+
+A profiler hook sees the calls themselves, so it does not matter how the functions were imported.
+"""
 
 import ast
 import re
@@ -12,7 +15,8 @@ from typing import Any, NamedTuple
 
 from ringscope.nodes.inspection.own_code import is_own, library_of
 
-#: Libraries that ask on behalf of their caller.  Others, such as `logging`, ask for themselves.
+#: A call from one of these libraries is blamed on the library's caller. Others, such as `logging`,
+#: read the clock for their own purposes.
 _MIDDLEMEN = {"datetime", "pydatetime", "numpy", "random", "secrets", "timeit", "uuid"}
 _DRAWS = {"random", "getrandbits"}
 _NO_CLOCKS = {"sleep", "mktime", "strptime", "tzset", "get_clock_info"}
@@ -20,9 +24,9 @@ _OUTPUT = {"print", "pprint", "debug", "info", "warning", "error", "exception", 
 
 
 class OutsideCall(NamedTuple):
-    """A line of the author that asks the world outside the run.
+    """A line of the user's code that reads the real clock or uses unseeded randomness.
 
-    clock: the function that it calls; "" if it draws randomness.
+    `clock` is the call that reads the clock, such as "time.time()", or "" for randomness.
     """
 
     file: str
@@ -31,10 +35,14 @@ class OutsideCall(NamedTuple):
 
 
 class OutsideWatch:
-    """Collects such `calls`, in their order.  It makes code slower, so no real run has one.
+    """Records uses of the real clock and of unseeded randomness. It is too slow for real runs.
 
-    is_loading: the files are being executed, where draws after `random.seed(1)` are constants.
-    entered: file and first line of each function that was called then.
+    Pass `is_loading=True` while the user's files are imported. Random values that follow a call
+    like `random.seed(1)` are then treated as constants.
+
+    Attributes:
+        calls: The recorded calls, in order.
+        entered: The file and first line of each function that was called while loading.
     """
 
     def __init__(self, is_loading: bool = False) -> None:
@@ -44,13 +52,13 @@ class OutsideWatch:
 
     @contextmanager
     def watching(self, is_on: bool = True) -> Iterator[None]:
-        """Watch the block, or pause for it."""
+        """Record calls inside the block, or suspend recording if `is_on` is False."""
         before: Any = sys.getprofile()
         sys.setprofile(self._on_event if is_on else None)
         try:
             yield
         finally:
-            if hasattr(before, "enable"):  # that of `cProfile` is no function
+            if hasattr(before, "enable"):  # The profiler of `cProfile` is not a function.
                 sys.setprofile(None)
                 before.enable()
             else:
@@ -84,24 +92,28 @@ class OutsideWatch:
         while frame and library_of(_module_of(frame)) in _MIDDLEMEN:
             frame = frame.f_back
         while frame and is_own(_module_of(frame)):
-            if frame.f_code.co_filename != "<string>":  # such as the `__init__` of a dataclass
+            # Skip generated code, such as the `__init__` of a dataclass.
+            if frame.f_code.co_filename != "<string>":
                 self.calls[OutsideCall(frame.f_code.co_filename, frame.f_lineno, clock)] = None
                 return
             frame = frame.f_back
 
 
 def global_generator() -> object:
-    """Return the generator behind the functions of `random`."""
+    """Return the hidden `Random` instance that the functions of the `random` module use."""
     return getattr(sys.modules.get("random"), "_inst", None)
 
 
 def only_prints(source: str, line: int, other_files: str = "") -> bool:
-    """Return whether what a line computes goes nowhere but to `print` or a log."""
+    """Return whether the value computed on `line` of `source` is only printed or logged.
+
+    `other_files` is the text of the node's other files, which may read this file's globals.
+    """
     try:
         scope: ast.AST = ast.parse(source)
     except SyntaxError:
         return False
-    for one in ast.walk(scope):  # the outer ones first
+    for one in ast.walk(scope):  # Outer functions come first, so the innermost one wins.
         if isinstance(one, ast.FunctionDef) and one.body[0].lineno <= line <= (one.end_lineno or 0):
             scope = one
     statements = [one for one in ast.walk(scope) if isinstance(one, ast.stmt)]
@@ -115,9 +127,9 @@ def only_prints(source: str, line: int, other_files: str = "") -> bool:
 
 
 def _output_test(statements: list[ast.stmt], outer: set[str]) -> Callable[[ast.stmt], bool]:
-    """Return a test of whether one of the statements of a scope affects only what is printed.
+    """Return a predicate for whether a statement of one scope affects only printed output.
 
-    outer: the variables that code outside the scope may read.
+    `outer` names the variables that code outside the scope may read.
     """
     begun: set[ast.stmt] = set()
 
@@ -143,7 +155,7 @@ def _inner_statements(statement: ast.stmt) -> list[ast.stmt]:
 
 
 def _reads(node: ast.AST, name: str) -> bool:
-    """Return whether a statement itself, without those inside it, uses a variable."""
+    """Return whether `node` reads the variable `name`, ignoring nested statements."""
     match node:
         case ast.Name(ctx=ast.Load()):
             return node.id == name

@@ -1,10 +1,10 @@
-"""Tells the code of a node's author from that of libraries."""
+"""Distinguish the user's own code from library code."""
 
 import sys
 from functools import cache
 from pathlib import PurePath
 
-#: Libraries that offer no clock, no randomness and no code of the user.
+#: Libraries that give no access to a clock, to randomness or to the user's code.
 PURE_LIBRARIES = frozenset({
     "__future__", "abc", "bisect", "builtins", "collections", "contextlib", "copy", "dataclasses",
     "decimal", "enum", "fractions", "functools", "hashlib", "heapq", "itertools", "json",
@@ -14,13 +14,13 @@ PURE_LIBRARIES = frozenset({
 
 
 def is_of_file(module: str) -> bool:
-    """Return whether a module is a file of a node; its name has the digest, see `NodeImporter`."""
+    """Return whether `module` was loaded by `NodeImporter`, which puts "@DIGEST" in its name."""
     return "@" in module
 
 
 @cache
 def is_own(module: str) -> bool:
-    """Return whether the author wrote a module: a file of a node, a notebook, or one beside it."""
+    """Return whether `module` is the user's code, not Ringscope, stdlib or an installed package."""
     if library_of(module) == "ringscope" or module.partition(".")[0] in sys.stdlib_module_names:
         return False
     file = getattr(sys.modules.get(module), "__file__", None) or ""
@@ -29,6 +29,6 @@ def is_own(module: str) -> bool:
 
 
 def library_of(module: str) -> str:
-    """Return the package of a module; `_heapq` is a part of `heapq`."""
+    """Return the top-level package of a module. `_heapq` counts as part of `heapq`."""
     top = module.partition(".")[0]
     return top if top.endswith("__") else top.lstrip("_")

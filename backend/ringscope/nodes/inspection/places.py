@@ -1,4 +1,4 @@
-"""Objects that can change: how to see that one has changed, and how to put it back."""
+"""Save, compare and restore the contents of mutable objects, with one class for each kind."""
 
 import gc
 import pickle
@@ -13,9 +13,12 @@ from typing import Any, NamedTuple
 
 
 class Label(NamedTuple):
-    """What messages call an object, and where to look for its definition.
+    """How messages name an object, and where to look for its definition.
 
-    module, word: the file, and the identifier in it; near: a line of its function, if it has one.
+    Attributes:
+        module: The module that defines the object.
+        word: The identifier to search for in that module.
+        near: A line of the enclosing function, or 0 if there is none.
     """
 
     name: str
@@ -25,9 +28,12 @@ class Label(NamedTuple):
 
 
 class MutableObject:
-    """The state of `holder`.  Contents are shallow, so that comparing them is quick.
+    """Saves and restores the contents of the object `holder`. Snapshots are shallow, for speed.
 
-    is_endless: it cannot be written, but never repeats itself, so a second play shows its effect.
+    Attributes:
+        can_be_written: Whether `write` can restore the object.
+        is_endless: The object cannot be restored, but never repeats a value, like a counter.
+            Repeating the run therefore shows whether it has an effect.
     """
 
     can_be_written, is_endless = True, False
@@ -36,26 +42,26 @@ class MutableObject:
         self.holder, self.label = holder, label
 
     def read(self) -> Any:
-        """Return its content."""
+        """Return a shallow snapshot of the object's contents."""
         raise NotImplementedError
 
     def write(self, content: Any) -> None:
-        """Give it an earlier content."""
+        """Restore a snapshot that `read` returned earlier. The default does nothing."""
 
     def differs(self, content: Any) -> bool:
-        """Return whether it no longer has this content."""
+        """Return whether the object has changed since the snapshot `content` was taken."""
         try:
             return bool(self.read() != content)
-        except Exception:  # only what has been replaced is compared, by its own `__eq__`
+        except Exception:  # Only replaced values reach `__eq__`, so an exception implies a change.
             return True
 
     def label_of_change(self, content: Any) -> Label:
-        """Return the label of the part that has changed since it had this content."""
+        """Return the label of the part that has changed since the snapshot `content` was taken."""
         return self.label
 
 
 class _Container(MutableObject):
-    """A list, set, dict or the like."""
+    """A list, dict, set, deque, bytearray or array."""
 
     def read(self) -> list[Any]:
         return [*self.holder, *self.holder.values()] if self._is_dict else [*self.holder]
@@ -74,7 +80,7 @@ class _Container(MutableObject):
             self.holder.extend(content)
 
     def differs(self, content: list[Any]) -> bool:
-        if isinstance(self.holder, set):  # writing may give it another order
+        if isinstance(self.holder, set):  # Restoring a set may change its order.
             return self.holder != {*content}
         return super().differs(content)
 
@@ -84,9 +90,9 @@ class _Container(MutableObject):
 
 
 class Namespace(MutableObject):
-    """The variables of a module, as a dict, or the attributes of a class or an object.
+    """The globals of a module (as a dict), or the attributes of a class or an instance.
 
-    only: the names that count; None: all.
+    If `only` is given, all other names are ignored.
     """
 
     def __init__(self, holder: Any, label: Label, only: Collection[str] | None = None) -> None:
@@ -97,7 +103,7 @@ class Namespace(MutableObject):
         self._slots = {one.__name__: one for one in members}
 
     def read(self) -> dict[str, Any]:
-        """See `MutableObject.read`."""
+        """Return the current variables or attributes as a new dict."""
         found = self.holder if self._is_dict else getattr(self.holder, "__dict__", {})
         if self._only is not None:
             return {name: found[name] for name in self._only if name in found}
@@ -108,7 +114,7 @@ class Namespace(MutableObject):
         return content
 
     def write(self, content: dict[str, Any]) -> None:
-        """See `MutableObject.write`."""
+        """Restore the saved variables or attributes, and delete any that were added since."""
         holder, now = self.holder, self.read()
         for name in (name for name in now if name not in content):
             if self._is_class:
@@ -128,24 +134,24 @@ class Namespace(MutableObject):
                 (holder if self._is_dict else vars(holder))[name] = value
 
     def label_of(self, name: str) -> Label:
-        """Return the label of an entry."""
+        """Return the label of the variable or attribute `name`."""
         whole = f"{self.label.name}.{name}".lstrip(".")
         if self._is_dict or self._is_class:
             return Label(whole, self.label.module, name)
         return self.label._replace(name=whole)
 
     def label_of_change(self, content: dict[str, Any]) -> Label:
-        """See `MutableObject.label_of_change`."""
+        """Return the label of the first entry that differs from the snapshot `content`."""
         now = self.read()
         changed = (one for one in now | content if now.get(one, now) is not content.get(one, now))
         return next(map(self.label_of, changed), self.label)
 
 
 class LibraryNamespace(Namespace):
-    """The data in a module of a library; modules and functions come there when they are needed."""
+    """The globals of a library module, without functions and submodules, which may load lazily."""
 
     def read(self) -> dict[str, Any]:
-        """See `MutableObject.read`."""
+        """Return the module's variables, except for callables and modules."""
         found = super().read().items()
         return {n: one for n, one in found if not (callable(one) or isinstance(one, ModuleType))}
 
@@ -174,7 +180,7 @@ class _Generator(MutableObject):
 
 
 class _Cache(MutableObject):
-    """That of `functools.cache`; it can only be emptied."""
+    """The cache of a `functools.cache` function. It cannot be restored, only cleared."""
 
     def read(self) -> int:
         return int(self.holder.cache_info().currsize)
@@ -184,7 +190,7 @@ class _Cache(MutableObject):
 
 
 class _Numbers(MutableObject):
-    """An array or a generator of numpy."""
+    """A NumPy array or a NumPy random generator."""
 
     def __init__(self, holder: Any, label: Label) -> None:
         super().__init__(holder, label)
@@ -213,7 +219,7 @@ class _Opaque(MutableObject):
         return parts, sizes, step, repr(self.holder)
 
 
-#: Python adds or changes these by itself.
+#: Attributes that Python itself adds or changes.
 _KEPT_BY_PYTHON = frozenset({
     "__annotate_func__", "__annotations__", "__annotations_cache__", "__builtins__", "__loader__",
     "__orig_class__", "__slotnames__", "__spec__", "__warningregistry__", "_abc_impl",
@@ -222,7 +228,10 @@ _KEPT_BY_PYTHON = frozenset({
 
 
 def places_of(value: Any, label: Label) -> Iterable[MutableObject]:
-    """Yield the places of an object that is neither a module nor a class."""
+    """Yield a `MutableObject` for each mutable part of `value`, such as its items or attributes.
+
+    `value` must not be a module or a class.
+    """
     kind, names = type(value), {base.__name__ for base in type(value).__mro__}
     if isinstance(value, list | dict | set | deque | bytearray | array):
         yield _Container(value, label)
@@ -246,5 +255,5 @@ def _slots(cls: type) -> Iterator[MemberDescriptorType]:
     return (one for one in members if type(one) is MemberDescriptorType)
 
 
-#: Its name in release 0.9.
+#: An alias for the name in release 0.9.
 Place = MutableObject

@@ -1,7 +1,8 @@
-"""All that the peers of a node could share: the objects that its class and its code lead to.
+"""Find all objects that the peers of a node could share, by following references from its class.
 
-These are the variables of its modules, the attributes of classes and functions, closures, default
-arguments, and whatever lies in them.  Most never change, and are constants.
+All peers run in one process, so they could bypass the network through module variables, attributes
+of classes and functions, closures, default arguments, or anything inside these. Most such objects
+are constants that never change.
 """
 
 import gc
@@ -36,15 +37,16 @@ from ringscope.nodes.inspection.places import (
 )
 from ringscope.nodes.loading.loop_guard import nested_code
 
-#: Objects that are looked at, the nearest first.
+#: The maximum number of objects to visit. The search is breadth-first.
 MAX_OBJECTS = 50_000
 _CONSTANTS = frozenset({
     str, int, float, bool, bytes, complex, range, type(None), CodeType, GetSetDescriptorType,
     MemberDescriptorType,
 })  # fmt: skip
-#: Their objects take output, describe types, or only keep caches.
+#: Objects from these libraries only receive output, describe types or keep caches.
 _HARMLESS = {"dataclasses", "io", "logging", "pandas", "pathlib", "re", "threading", "typing"}
-#: Their objects may be taken apart; the inner lists and dicts of others must not be touched.
+#: It is safe to follow the internal references of these types. The internal lists and dicts of
+#: other types must not be touched.
 _TRANSPARENT = (
     tuple, frozenset, defaultdict, partial, property, staticmethod, classmethod, MethodType,
     BuiltinMethodType, MethodWrapperType, MappingProxyType, GeneratorType,
@@ -55,14 +57,15 @@ _IMPORTING = {"__import__", "eval", "exec"}
 
 
 class SharedState:
-    """The places that all objects of the class `cls` can reach, with their content of now.
+    """The mutable objects that all instances of `cls` can reach, with their initial contents.
 
-    initial: by place, that content.
-    may_reach_outside: the code uses a library that may have a clock or randomness.
-    size: the number of values in all places, to which the time of `changed` is proportional.
-    modules: those of the author.
-    files: by module of the author, the name that its code was compiled with.
-    functions: those of the author.
+    Attributes:
+        initial: Maps each object to a snapshot from the time when it was found.
+        may_reach_outside: Whether the code uses a library that may offer a clock or randomness.
+        size: Roughly the number of values in all snapshots. `changed` takes proportional time.
+        modules: The names of the user's modules.
+        files: Maps each of the user's modules to the file name that it was compiled with.
+        functions: The user's functions.
     """
 
     def __init__(self, cls: type) -> None:
@@ -72,15 +75,15 @@ class SharedState:
         self.files: dict[str, str] = {}
         self.functions: list[FunctionType] = []
         self.size, self._cls = 0, cls
-        self._seen: dict[int, object] = {}  # keeps them, so that no other object gets their id
+        self._seen: dict[int, object] = {}  # Holding the objects keeps their ids unique.
         self._waiting: deque[tuple[Any, Label]] = deque()
-        self._words: set[str] = set()  # all names and texts in the author's code
+        self._words: set[str] = set()  # All names and string literals in the user's code.
         self._libraries: list[ModuleType] = []
         self._variables: set[tuple[int, str]] = set()
         self.add(cls)
 
     def add(self, root: object) -> None:
-        """Add a class or a module, with all that it leads to."""
+        """Track a class or a module, and every object that is reachable from it."""
         self._follow([root], Label(""))
         self._explore()
         while self._libraries:
@@ -88,19 +91,22 @@ class SharedState:
             self._explore()
 
     def changed(self, ignored: Collection[MutableObject] = ()) -> list[MutableObject]:
-        """Return the places that do not have their initial content."""
+        """Return the objects that differ from their initial contents, except the `ignored` ones."""
         found = self.initial.items()
         return [one for one, content in found if one not in ignored and one.differs(content)]
 
     def reset(self, places: Iterable[MutableObject]) -> None:
-        """Give places their initial content."""
+        """Restore the initial contents of the given objects."""
         for place in places:
             if place.differs(self.initial[place]):
                 place.write(self.initial[place])
 
     @contextmanager
     def as_loaded(self) -> Iterator[None]:
-        """Give the block the initial state, and then undo it all, for other runs may go on."""
+        """Reset all shared objects to their initial contents for the duration of the block.
+
+        Afterwards the previous contents are restored, because other runs may still be in progress.
+        """
         before = {place: place.read() for place in self.changed()}
         self.reset(before)
         try:
@@ -116,7 +122,7 @@ class SharedState:
             if id(value) in self._seen:
                 continue
             self._seen[id(value)] = value
-            if value is global_generator():  # `OutsideWatch` has better words for it
+            if value is global_generator():  # `OutsideWatch` gives a better message for this.
                 self.may_reach_outside = True
             elif isinstance(value, ModuleType):
                 self._visit_module(value)
@@ -125,7 +131,7 @@ class SharedState:
             elif type(value) is FunctionType:
                 self._visit_function(value)
             elif not _is_harmless(type(value)):
-                with suppress(Exception):  # any object may be here, and may refuse any question
+                with suppress(Exception):  # Inspecting an arbitrary object may raise anything.
                     self._visit_object(value, label)
 
     def _visit_module(self, module: ModuleType) -> None:
@@ -164,7 +170,8 @@ class SharedState:
                 self._add_defaults(function, Label(name, module, near=line))
         else:
             self._uses(module)
-            self._follow(vars(function).values(), Label(name))  # what a decorator has wrapped
+            # A decorator keeps the wrapped function in an attribute.
+            self._follow(vars(function).values(), Label(name))
         for word, cell in zip(code.co_freevars, function.__closure__ or (), strict=True):
             self._waiting.append((cell, Label(word, module, word, line)))
 
@@ -180,7 +187,7 @@ class SharedState:
         self._follow([type(value)], label)
 
     def _is_cached_method(self, value: Any) -> bool:
-        """Return whether it is the `functools.cache` of a method, whose keys keep peers apart."""
+        """Return whether `value` is a cached method, which is harmless as `self` is in its keys."""
         if not hasattr(type(value), "cache_info"):
             return False
         members = (one for base in self._cls.__mro__ for one in vars(base).values())
@@ -195,7 +202,7 @@ class SharedState:
             self._follow([value], label._replace(name=name, word=word))
 
     def _add_variables(self, variables: dict[str, Any], only: Collection[str] | None) -> None:
-        """Watch the variables of a module; of a notebook only those that the node names."""
+        """Track the globals of a module. `only` limits the names, as needed for a notebook."""
         module, key = str(variables.get("__name__")), id(variables)
         self.modules.add(module)
         if (key, "") in self._variables:
@@ -209,9 +216,9 @@ class SharedState:
             self._add(Namespace(variables, Label("", module), None if only is None else new))
 
     def _add_library(self, module: ModuleType) -> None:
-        """Watch those of a library's attributes that the author names, such as `os.environ`."""
+        """Track the attributes of a library that the user's code names, such as `os.environ`."""
         name, words = module.__name__, sorted(self._words - _OF_THE_INTERPRETER)
-        if name == "numpy" and "random" in words:  # it is imported on demand
+        if name == "numpy" and "random" in words:  # NumPy imports this submodule lazily.
             self._follow([module.random], Label(name))
         if name == "numpy.random":
             self._follow([module.mtrand._rand], Label("the generator of numpy.random"))

@@ -1,4 +1,4 @@
-"""Runs a node's code for a check: line by line, and without its output."""
+"""Helpers for running a node's code during analysis: trace its lines, and silence its output."""
 
 import logging
 import sys
@@ -12,7 +12,10 @@ from typing import Any
 def tracing(
     is_wanted: Callable[[CodeType], bool], on_line: Callable[[FrameType], None]
 ) -> Iterator[None]:
-    """Call `on_line` whenever wanted code begins a line, or goes on with one after a call."""
+    """Call `on_line` for each line executed inside the block by code that `is_wanted` accepts.
+
+    `on_line` may be called again for the same line when a call on that line returns.
+    """
 
     def trace(frame: FrameType, event: str, _: object) -> Any:
         if event == "call":
@@ -33,7 +36,7 @@ def tracing(
 
 @contextmanager
 def silence() -> Iterator[None]:
-    """Discard what is printed or logged: that belongs to the real run."""
+    """Discard everything printed or logged inside the block. Only the real run should show it."""
     level, modules = logging.root.manager.disable, len(sys.modules)
     handlers = {logger: [*logger.handlers] for logger in _loggers()}
     out, errors = _Muted(sys.stdout), _Muted(sys.stderr)
@@ -44,7 +47,8 @@ def silence() -> Iterator[None]:
     finally:
         logging.disable(level)
         out.is_muted = errors.is_muted = False
-        # The real run adds its handlers again, unless an import did it, which happens only once.
+        # Remove new log handlers, because the real run will add them again. Keep them if a module
+        # was imported, since an import that adds a handler runs only once.
         for logger in _loggers() if len(sys.modules) == modules else ():
             for handler in [one for one in logger.handlers if one not in handlers.get(logger, ())]:
                 logger.removeHandler(handler)
@@ -57,7 +61,10 @@ def _loggers() -> list[logging.Logger]:
 
 
 class _Muted:
-    """Stands for a stream, which may be None.  Whoever keeps it can write to it later."""
+    """Wraps a stream, which may be None, and drops writes while `is_muted` is True.
+
+    Code that keeps a reference, such as a log handler, can still write through it later.
+    """
 
     def __init__(self, stream: Any) -> None:
         self._stream, self.is_muted = stream, True

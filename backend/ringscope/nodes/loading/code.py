@@ -1,4 +1,7 @@
-"""One version of the code of a node, and what follows from it."""
+"""`NodeCode` is one version of a user's node class, with everything that is derived from it.
+
+Create one with `from_source`, `from_folder` or `from_class`.
+"""
 
 import linecache
 import re
@@ -39,35 +42,41 @@ from ringscope.user_classes import is_deferred, never_runs, own_copies, own_memb
 from ringscope.workloads.always_true import ClassSource
 from ringscope.workloads.declared import DeclaredWorkload, declared_workload
 
-#: Hexadecimal digits of a digest.
+#: The number of hexadecimal digits in the digest of a reference.
 DIGEST_DIGITS = 12
 _HANDLER = re.compile(r"on_.*|start|tick|leave|members_changed|create|read|update|delete")
 HOW_TO_WAIT = "wait with self.after(ticks, self.method)"
 #: All versions that this process has loaded, by reference.
 LOADED: dict[str, "NodeCode"] = {}
-#: By reference of a class, the fingerprint of the functions in its closures.
+#: Maps the reference of a class to the fingerprint of the functions in its closures.
 _enclosed: dict[str, str] = {}
 
 
 class NodeCode:
-    """A class derived from `Node`.  It travels to worker processes with its scenario.
+    """One version of a user's `Node` subclass. It is pickled with its scenario for workers.
 
-    reference: `name@digest`, as in a scenario's `NODE`; other code has another one.
-    sources: its files, and source: the text of the main one; None for a class of a notebook.
-    scenario: the text of the file's `SCENARIO`, or None.
-    operations: the client operations that it handles; workload: theirs, None for the store's.
-    class_state: the values that each peer has in a class of its own; see `NodeRunner._own_class`.
-    shared: what all its peers can reach.
-    outside: where it asked for the time or for randomness when its files were executed.
-    functions: the author's that it led to when it was loaded.
-    texts: by file, the texts that these were compiled from, as far as they are known.
-    entered_at_import: file and first line of the functions that the execution of its files called.
-    notes: sentences about what its class declares in vain.
-    mistake: the sentence on the first thing known of it that cannot work as it is written.
-    _doubts: sentences on lines that runs have found to do nothing, which may be harmless.
-    has_limits: whether its runs stop when it runs away; a sandbox has limits of its own.
-    language: `nodes.cpp` has the subclass for C++; positions: of peers and keys on its ring.
-    layout: the `RingLayout` that its class declares, if any.
+    Attributes:
+        reference: `name@digest`, as in a scenario's `NODE` line. The digest depends on the code.
+        sources: The node's files, or None for a class from a notebook or a script.
+        source: The text of the main file, or None if `sources` is None.
+        scenario: The text of the node's `SCENARIO` variable, or None.
+        members: The attributes and methods that the user defined in the class and its bases.
+        operations: The kinds of client operation that the class handles.
+        workload: The workload of these operations, or None for the key-value store.
+        class_state: Mutable class attributes that are copied per peer. See `NodeRunner._own_class`.
+        shared: The mutable objects that all peers can reach.
+        outside: The uses of the real clock or of unseeded randomness during the import.
+        functions: The user's functions that were reachable from the class after loading.
+        texts: The known source texts of these functions, by file.
+        entered_at_import: The file and first line of each function called during the import.
+        notes: Warnings about declarations in the class that have no effect.
+        mistake: The message for the first error found in the code, or None.
+        _doubts: Warnings about lines that did nothing in a run, which may be harmless.
+        has_limits: Whether a run stops if the code sends, logs or loops too much. A sandbox has its
+            own limits instead.
+        language: "Python", except in the subclasses for C++ and for programs.
+        positions: The functions that place peers and keys on the ring.
+        layout: The `RingLayout` that the class declares, if any.
     """
 
     language, positions = "Python", OWN_POSITIONS
@@ -129,19 +138,19 @@ class NodeCode:
 
     @classmethod
     def gather(cls, node: type[Node], file: str, folder: NodeFolder) -> None:
-        """Add to `folder` what the class `node` in `file` needs besides its imports."""
+        """Add any files to `folder` that the class needs besides its imports. A subclass hook."""
 
     def __reduce__(self) -> tuple[Any, ...]:
         if self.sources:
             return from_source, (self.name, self.sources.text)
-        # These are unpickled before the class.
+        # The code of the base classes has to be unpickled before the class.
         bases = [LOADED.get(base.__module__.partition(".")[0]) for base in self.cls.__mro__]
         cls = cloudpickle.dumps(self.cls)
         whole = self._with_modules
         return _from_pickle, (self.reference, cls, self.scenario, bases, whole, self.texts)
 
     def _adopt(self, workload: DeclaredWorkload, notes: list[str]) -> None:
-        """Take the operations of `workload` in place of those of the store, and check its model."""
+        """Use the operations of `workload` instead of the store's, and validate its model."""
         self.operations, self.model_classes = workload.handled, workload.cls.__mro__
         for name, method in workload.methods.items():
             if is_deferred(method):
@@ -153,9 +162,9 @@ class NodeCode:
             notes.append(f"{workload.name}: t{workload.judge_cure[1:-1]}")
 
     def _adopt_layout(self, beside: Mapping[str, Any], notes: list[str]) -> None:
-        """Follow a `RingLayout` of the class.  Its type declares it, so no name is reserved."""
+        """Use the class's `RingLayout`, if any. It is found by type, so no name is reserved."""
         if found := [one for one in self.members.values() if type(one) is RingLayout]:
-            self.layout = CheckedLayout(found[-1], self)  # that of a subclass comes last
+            self.layout = CheckedLayout(found[-1], self)  # A subclass's layout comes last.
             self.positions = Positions(self.layout.of_peer, self.layout.of_key)
         elif self._mentions.has_name("RingLayout") or RingLayout in map(type, beside.values()):
             notes.append(
@@ -169,7 +178,7 @@ class NodeCode:
     def _text_of(self, compiled: CodeType) -> str | None:
         if self.sources or compiled.co_filename in self.texts:
             return self.texts.get(compiled.co_filename)
-        # A class loses the names of its files on its way to a worker.
+        # A class loses its file names when it is sent to a worker, so match by content.
         return next((one for one in self.texts.values() if is_compiled_from(compiled, one)), None)
 
     def _cached_texts(self) -> Mapping[str, str]:
@@ -178,10 +187,14 @@ class NodeCode:
 
     @cached_property
     def _with_modules(self) -> bytes | None:
-        """The class with the author's modules that it uses, for a process that lacks these."""
+        """The class pickled together with the user's modules, for a process that lacks them.
+
+        None if the class uses no such modules, or if they cannot be pickled.
+        """
         names = {*self.shared.modules} - {"__main__", *cloudpickle.list_registry_pickle_by_value()}
         own = [sys.modules[one] for one in names if one in sys.modules and not is_of_file(one)]
-        with ExitStack() as undo, suppress(Exception):  # they may hold what cannot be pickled
+        # The modules may hold values that cannot be pickled.
+        with ExitStack() as undo, suppress(Exception):
             for module in own:
                 cloudpickle.register_pickle_by_value(module)
                 undo.callback(cloudpickle.unregister_pickle_by_value, module)
@@ -190,13 +203,13 @@ class NodeCode:
 
     @cached_property
     def features(self) -> FeatureUse:
-        """What it does with `members`, `replicas` and `disk`; a subclass may set it."""
+        """How the node uses `members`, `replicas` and `disk`. The first access runs a trial."""
         with self.shared.as_loaded():
             return features_of(self.cls, self.members, self.operations, self._mentions)
 
     @cached_property
     def constants(self) -> NodeConstants:
-        """Those of its class that a scenario may set; only a `Node` in Python has any."""
+        """The class constants that a scenario may override. Empty for C++ and for programs."""
         members = self.members if self.language == NodeCode.language else {}
         return NodeConstants.of(
             self.cls, members, self.texts, self.file_name, self._mentions.has_name
@@ -204,12 +217,12 @@ class NodeCode:
 
     @cached_property
     def assumed_features(self) -> FeatureUse:
-        """The `features` that release 0.8 took it to have."""
+        """The `features` as release 0.8 guessed them, from the names in the code alone."""
         named = FeatureUse.of(uses := self._mentions.uses(), are_observed=False)
         may_leave = "members=" in uses and not self._mentions.has_name("suspects")
         return named._replace(leaves_suspicion=may_leave)
 
-    habits = property(attrgetter("features"))  # its name in release 0.9
+    habits = property(attrgetter("features"))  # An alias for the name in release 0.9.
     keeps_members = property(attrgetter("features.keeps_members"))
     uses_members = property(attrgetter("features.uses_members"))
     uses_ring = property(attrgetter("features.uses_ring"))
@@ -217,26 +230,32 @@ class NodeCode:
 
     @property
     def kinds(self) -> tuple[Sequence[str], Sequence[str]]:
-        """The kinds of its own messages in the membership layer, and in that of the store."""
+        """The node's message kinds, as a pair of (membership layer, store layer)."""
         return (), [name[3:] for name in self.members if name.startswith("on_")]
 
     def prepare(self, keys: Sequence[str] = ()) -> None:
-        """Do what takes long before a run with these keys; raises `ScenarioError`."""
+        """Do slow preparation, such as compiling, before a run that uses these keys.
+
+        This does nothing for Python. A subclass may raise `ScenarioError`.
+        """
 
     def describe_build(self) -> str:
-        """Return a sentence on how it is compiled, if it is."""
+        """Return a sentence on how the code was built, or "" if it needs no build step."""
         return ""
 
     def obstacles(self) -> list[str]:
-        """Return why it would earn nothing when it is handed in, a line each."""
+        """Return the problems that would make a submission of this code earn no points."""
         return []
 
     def warnings(self) -> list[str]:
-        """Return what its compiler has warned of, a line each."""
+        """Return the compiler's warnings, one line each. Python code has none."""
         return []
 
     def locate(self, error: BaseException, handler: object) -> tuple[str, int]:
-        """Return file and line of the author's code that raised `error`, else of `handler`."""
+        """Return the file and line of the innermost user code in the traceback of `error`.
+
+        If the traceback has no user code, return the location where `handler` is defined.
+        """
         compiled = getattr(handler, "__code__", None)
         found = (compiled.co_filename, compiled.co_firstlineno) if compiled else (self.name, 0)
         for frame, line in walk_tb(error.__traceback__):
@@ -245,7 +264,7 @@ class NodeCode:
         return self.file_name(found[0]), found[1]
 
     def callers(self, frame: FrameType) -> tuple[Caller, ...]:
-        """Return the author's lines that have led to `frame`, innermost first."""
+        """Return the frames of the user's code in the call stack of `frame`, innermost first."""
         return tuple(
             Caller(self.file_name(one.f_code.co_filename), line, one.f_code.co_name)
             for one, line in walk_stack(frame)
@@ -253,11 +272,14 @@ class NodeCode:
         )
 
     def blame(self, compiled: CodeType, sentence: str, line: int = 0) -> None:
-        """Note a `mistake` in a function.  The run goes on as it did when it was stored."""
+        """Record an error in the function `compiled` as `mistake`, unless one is already recorded.
+
+        This does not stop the run, so that stored runs still replay the same way.
+        """
         self.mistake = self.mistake or self._with_line(compiled, sentence, line)
 
     def _doubt(self, compiled: CodeType, sentence: str, line: int = 0) -> None:
-        """Note a line that does nothing.  The user gets a warning, and the run still counts."""
+        """Record a warning about a line that does nothing. The run still counts."""
         if (doubt := self._with_line(compiled, sentence, line)) not in self._doubts:
             self._doubts.append(doubt)
 
@@ -266,7 +288,7 @@ class NodeCode:
         return f"{file}:{line or compiled.co_firstlineno}: {sentence}"
 
     def file_name(self, path: str) -> str:
-        """Return how messages name the file that code of the author was compiled from."""
+        """Return the name that error messages use for the user's file at `path`."""
         if self.sources is None:
             return self.name
         return path if path in self.sources.modules else PurePath(path).name
@@ -296,16 +318,16 @@ class NodeCode:
 
 
 def reference_of(name: str, text: str) -> str:
-    """Return the reference of the code `text`, with `name` made one word."""
+    """Return `name@digest` for the code `text`, replacing any unsafe characters in `name`."""
     word = re.sub(r"[^A-Za-z0-9_-]+", "-", name).strip("-")[:40] or "node"
     return f"{word}@{sha256(text.encode()).hexdigest()[:DIGEST_DIGITS]}"
 
 
 def from_source(name: str, source: str) -> NodeCode:
-    """Execute the text of the file `name.py`, and return its last class derived from `Node`.
+    """Execute `source` as the file `name.py`, and return the code of its last `Node` subclass.
 
-    source: may also be `NodeSources.text`.
-    Only for code that the user of this machine has named.  Raises `ScenarioError`.
+    `source` may also be the `NodeSources.text` of several files. It runs without a sandbox, so pass
+    only code that the user of this machine has named. Raises `ScenarioError` if loading fails.
     """
     reference = reference_of(name, source)
     if reference in LOADED:
@@ -322,7 +344,7 @@ def from_source(name: str, source: str) -> NodeCode:
 
 
 def from_folder(name: str, folder: NodeFolder) -> NodeCode:
-    """Do as `from_source` does, and begin anew whenever the node turns out to need another file."""
+    """Load a node from `folder`, and start over whenever it turns out to need another file."""
     while True:
         text = folder.sources().text
         if (reference := reference_of(name, text)) in LOADED:
@@ -335,14 +357,15 @@ def from_folder(name: str, folder: NodeFolder) -> NodeCode:
                 with folder.watching() if sources.mention("__file__") else nullcontext():
                     code = _execute(reference, sources, importer, folder)
                     if may_hide_files(text):
-                        _ = code.features  # its trial shows what the handlers need
+                        _ = code.features  # The trial reveals which files the handlers need.
                 is_complete = True
         finally:
             importer.on_missing = None
             if sources.data or not is_complete:
                 LOADED.pop(reference, None)
                 importer.unload()
-        if is_complete:  # a version reads its data from a copy, which no later saving changes
+        # Load data files from a copy, so that later edits do not change this version.
+        if is_complete:
             code = from_source(name, text) if sources.data else code
             for sentence, is_misread in folder._find_default_encodings():
                 if is_misread:
@@ -357,7 +380,7 @@ def _sources_of(reference: str, text: str) -> NodeSources:
 
 
 def _code_class(cls: type[Node]) -> type[NodeCode]:
-    """Return the class for the code of a node; `Program` has another one."""
+    """Return `NodeCode`, or the subclass of it that `cls` selects, as `Program` does."""
     return getattr(cls, "__code_class__", NodeCode)
 
 
@@ -395,12 +418,16 @@ def _execute(
 
 
 def from_class(cls: type) -> NodeCode:
-    """Return the code of a class as it is now; raises `ScenarioError` if it is no node."""
+    """Freeze the current state of `cls` as a `NodeCode`.
+
+    Raises `ScenarioError` if `cls` is not a subclass of `Node`.
+    """
     if not issubclass(cls, Node):
         raise ScenarioError(f"{cls.__name__} is no node; write class {cls.__name__}(rs.Node)")
     frozen, fingerprint, enclosed = freeze(cls)
     reference = reference_of(cls.__name__, fingerprint)
-    # The ids of stored runs do not cover the functions in closures, so only a namesake's does.
+    # The ids of stored runs do not cover functions in closures. Include these in the digest only if
+    # two classes would otherwise get the same reference.
     if _enclosed.setdefault(reference, enclosed) != enclosed:
         reference = reference_of(cls.__name__, fingerprint + enclosed)
     scenario = _scenario(cls.__name__, cls)
@@ -409,7 +436,7 @@ def from_class(cls: type) -> NodeCode:
 
 def _scenario(where: str, *places: object) -> str | None:
     text = next((one.SCENARIO for one in places if hasattr(one, "SCENARIO")), None)
-    if text is None:  # under another spelling, only what is clearly a scenario counts
+    if text is None:  # Under another spelling, accept only text that is clearly a scenario.
         others = (getattr(one, name, None) for one in places for name in ("scenario", "Scenario"))
         return next(
             (one for one in others if isinstance(one, str) and "MAX_NNB" in one.upper()), None
@@ -427,9 +454,12 @@ def _from_pickle(
     whole: bytes | None = None,
     texts: Mapping[str, str] | None = None,
 ) -> NodeCode:
-    """Unpickle a class; `whole` has its modules, too, which is slower, for if ours differ.
+    """Rebuild the `NodeCode` of a class that another process has pickled.
 
-    texts: its `NodeCode.texts`, since only the process of a notebook has the cells.
+    Args:
+        whole: The class pickled together with the user's modules. It is slower to load, and is used
+            only if this process lacks these modules or has different versions.
+        texts: The `NodeCode.texts`, since only the notebook's process has the source of its cells.
     """
     if reference not in LOADED:
         NodeCode(reference, _unpickled_class(reference, cls, whole), None, scenario, texts)

@@ -1,7 +1,7 @@
-"""Where the code of nodes comes from: only from files that the user of this machine has named.
+"""Find and load a node's code, only ever from files that the user of this machine has named.
 
-A scenario, and so a link or an upload, has a name and a digest and never code.  They choose among
-the code that is loaded already, and the files of `node_folders`.
+A scenario contains a name and a digest, but never code. A link or an upload can therefore only
+select code that is already loaded, or a file in `node_folders`.
 """
 
 import os
@@ -28,22 +28,22 @@ from ringscope.nodes.loading.sources import NodeSources, is_packed, may_hide_fil
 from ringscope.system.files import move_over
 from ringscope.testcases import CPP_FILES, NODES_DIR, is_solution
 
-#: Lists folders like `PATH`; worker processes inherit it.
+#: The environment variable that lists folders of nodes, like `PATH`. Worker processes inherit it.
 FOLDERS_VARIABLE = "RINGSCOPE_NODES"
-#: A server's folder, for it and its worker processes: searched first, or the only one.
+#: Environment variables with a server's folder of nodes, which is searched first or exclusively.
 _FIRST_FOLDER, _ONLY_FOLDER = "_RINGSCOPE_FIRST_NODES", "_RINGSCOPE_ONLY_NODES"
-#: The most bytes of a node, in all its files.
+#: The maximum total size of a node's files, in bytes.
 MAX_SOURCE = 1_000_000
-#: Examples that have a workload today, and their versions in release 0.8.
+#: Maps each example that has a workload to its version in release 0.8, which had none.
 _BEFORE_WORKLOADS = {"counter": "counter@1189b09cc965"}
 _REFERENCE = re.compile(rf"([A-Za-z0-9_-]{{1,40}})(@[0-9a-f]{{{DIGEST_DIGITS}}})?")
 
 
 def node_folders() -> list[Path]:
-    """Return the folders with nodes, the shipped examples last.
+    """Return the folders to search for nodes, ending with the built-in examples.
 
-    `raft.py` is today's version there, and `raft@DIGEST.py` one that is kept for old runs.
-    Each file of a server's folder is a whole node, see `NodeSources.text`.
+    In such a folder, `raft.py` is the current version, and `raft@DIGEST.py` is kept for old runs.
+    In a server's folder, each file contains a complete node in the form of `NodeSources.text`.
     """
     if only := os.environ.get(_ONLY_FOLDER):
         return [Path(only)]
@@ -53,9 +53,10 @@ def node_folders() -> list[Path]:
 
 @contextmanager
 def offering(folder: Path, only: bool) -> Iterator[None]:
-    """Let this process and its children look for nodes in `folder` first.
+    """Make this process and its children search `folder` for nodes first, inside the block.
 
-    only: refuse every node that has no file `NAME.py` there, even one that is loaded.
+    If `only` is True, refuse any node that has no file `NAME.py` there, even if it is already
+    loaded.
     """
     variable = _ONLY_FOLDER if only else _FIRST_FOLDER
     before, os.environ[variable] = os.environ.get(variable, ""), str(folder)
@@ -66,9 +67,9 @@ def offering(folder: Path, only: bool) -> Iterator[None]:
 
 
 def load_node(path: Path, looked_at: set[Path] | None = None) -> NodeCode:
-    """Execute the file of a node, with the files that it needs; raises `ScenarioError`.
+    """Load the node at `path` with all files that it needs. Raise `ScenarioError` on failure.
 
-    looked_at: gets each path whose change may change the result, also if that is an error.
+    Every path that could affect the result is added to `looked_at`, even if loading fails.
     """
     name, is_kept, _ = path.stem.partition("@")
     paths = set() if looked_at is None else looked_at
@@ -83,7 +84,7 @@ def load_node(path: Path, looked_at: set[Path] | None = None) -> NodeCode:
 
 
 def _from_text(name: str, text: str) -> NodeCode:
-    """Return the node that has this `NodeSources.text`, in whichever language."""
+    """Load a Python or C++ node from its `NodeSources.text`."""
     if is_packed(text) and (sources := NodeSources.of(name, text)).main.endswith(CPP_FILES):
         from ringscope.nodes.cpp.code import from_sources
 
@@ -92,13 +93,16 @@ def _from_text(name: str, text: str) -> NodeCode:
 
 
 def has_node(path: Path) -> bool:
-    """Return whether a file defines a node, without executing it; raises `ScenarioError`."""
+    """Return whether a file defines a node, without executing it.
+
+    Raises `ScenarioError` if the file cannot be read.
+    """
     folder = NodeFolder(path, read_source, set(), MAX_SOURCE)
     return is_packed(folder.outline.modules[folder.outline.main]) or bool(folder.outline.lineage())
 
 
 def find_node(reference: str) -> NodeCode:
-    """Return the code that a scenario names as `raft` or `raft@DIGEST`; raises `ScenarioError`."""
+    """Return the code for a reference such as `raft` or `raft@DIGEST`, or raise `ScenarioError`."""
     found = _REFERENCE.fullmatch(reference)
     if found is None:
         raise ScenarioError(
@@ -122,7 +126,8 @@ def find_node(reference: str) -> NodeCode:
             if not digest:
                 return load_node(path)
             if folder not in of_server:
-                with suppress(ScenarioError):  # today's version is not the one that is asked for
+                # The current version may be broken, but then it is not the requested one.
+                with suppress(ScenarioError):
                     if _may_have_other_files(path) and load_node(path).reference == reference:
                         return LOADED[reference]
     raise ScenarioError(
@@ -133,7 +138,11 @@ def find_node(reference: str) -> NodeCode:
 
 
 def before_workloads(code: NodeCode) -> NodeCode:
-    """Return the version of a shipped example that took the store's operations, else `code`."""
+    """Return the release 0.8 version of `code` if it is an example that has gained a workload.
+
+    That version handles the operations of the key-value store. Any other code is returned
+    unchanged.
+    """
     earlier = _BEFORE_WORKLOADS.get(code.name)
     if earlier and code.source == read_source(NODES_DIR / f"{code.name}.py"):
         return find_node(earlier)
@@ -146,7 +155,7 @@ def _may_have_other_files(path: Path) -> bool:
 
 
 def read_source(path: Path) -> str:
-    """Return the text of a file; line ends and byte order marks do not change it."""
+    """Read a source file, normalising line endings and removing any byte order mark."""
     try:
         with path.open("rb") as file:
             content = file.read(MAX_SOURCE + 1)
@@ -160,12 +169,12 @@ def read_source(path: Path) -> str:
         raise ScenarioError(f"{path}: {error}") from None
     if b"\0" not in content:
         with suppress(SyntaxError, UnicodeError, LookupError):
-            return decode_source(content)  # as Python does: a comment may name the encoding
+            return decode_source(content)  # As in Python, a comment may name the encoding.
     return re.sub(r"\r\n?", "\n", decoded.reported(path.name))
 
 
 def write_source(path: Path, source: str) -> None:
-    """Write a file so that no other process reads half of it; raises `ScenarioError`."""
+    """Write a source file atomically. Raise `ScenarioError` on failure."""
     draft = path.with_suffix(".draft")
     try:
         path.parent.mkdir(exist_ok=True)

@@ -1,7 +1,7 @@
-"""Finds the files that belong to a node in the folder of its author.
+"""Find the files in the user's folder that belong to a node.
 
-Import statements name most of them.  The others show while the node is loaded: modules whose names
-it computes, folders that it adds to `sys.path`, and files that it opens by way of `__file__`.
+Import statements name most of them. The others are discovered while the node is loading: modules
+with computed names, folders added to `sys.path`, and files opened relative to `__file__`.
 """
 
 import builtins
@@ -23,15 +23,19 @@ from ringscope.nodes.loading.whole_folder import read_folder
 
 
 class MoreFiles(BaseException):
-    """The node needs more files than it is being loaded with; no `except` of its own takes this."""
+    """Raised to restart loading because the node needs more files.
+
+    This is a `BaseException` so that `except Exception` in the user's code does not catch it.
+    """
 
 
 class NodeFolder:
-    """The files of the node at `path`, as far as they are known.
+    """The files that are known so far to belong to the node at `path`.
 
-    read: returns the text of a file of Python.
-    looked_at: gets each path whose change may make it another node.
-    most: the bytes that all files may take as one text.
+    Args:
+        read: Returns the text of a Python file.
+        looked_at: Every path that could affect the node's contents is added to this set.
+        max_bytes: The maximum size of all files when they are packed into one text.
     """
 
     def __init__(
@@ -40,7 +44,8 @@ class NodeFolder:
         self._path, self._read, self._looked_at, self._most = path, read, looked_at, most
         self._main = Path(os.path.realpath(path)).as_posix()
         self._data: dict[str, bytes] = {}
-        self._folders: dict[str, str] = {}  # as in `NodeSources`, and so is `_listed`
+        # These two are like the fields of `NodeSources`, but with absolute paths.
+        self._folders: dict[str, str] = {}
         self._listed: list[str] = []
         self._without_encoding: set[Path] = set()
         self._search_path = [*sys.path]
@@ -53,7 +58,7 @@ class NodeFolder:
         return Path(os.path.commonpath([*map(os.path.dirname, paths), *self._folders.values()]))
 
     def sources(self) -> NodeSources:
-        """Return the files as one value; raises `ScenarioError` if they are too large."""
+        """Return the files as a `NodeSources`. Raise `ScenarioError` if they are too large."""
         top = self.top
 
         def inside(path: str) -> str:
@@ -80,14 +85,14 @@ class NodeFolder:
         return sources
 
     def include(self, folders: Sequence[str]) -> None:
-        """Add whole folders, named from that of the main file; raise `MoreFiles` if any is new."""
+        """Add entire folders, given relative to the main file. Raise `MoreFiles` if any is new."""
         new = [name for name in folders if name not in self._folders]
         for name in new:
             place = Path(os.path.realpath(Path(self._main).parent / os.path.expanduser(name)))
             self._looked_at.add(place)
             if not place.is_dir():
                 raise ScenarioError(f"{self._path}: there is no folder {place}; check the path")
-            # As text, the files take a third more.
+            # Base64 makes the files a third larger in the packed text.
             found = read_folder(place, self._most * 2 // 3 - sum(map(len, self._data.values())))
             own = self.outline.modules
             self._data |= {path: one for path, one in found.files.items() if path not in own}
@@ -98,7 +103,10 @@ class NodeFolder:
             raise MoreFiles
 
     def on_missing(self, parts: list[str], is_inside: bool) -> None:
-        """Raise `MoreFiles` if an import means a file here; see `NodeImporter`."""
+        """Look here for a module that `NodeImporter` lacks. If found, add it and raise `MoreFiles`.
+
+        `parts` is the dotted name. `is_inside` means that the name is relative to the folder `top`.
+        """
         outline, known = self.outline, len(self.outline.modules)
         added = (one for one in sys.path if one not in self._search_path)
         near = [one.as_posix() for one in map(_absolute, added) if self._is_near(one)]
@@ -115,7 +123,10 @@ class NodeFolder:
 
     @contextmanager
     def watching(self) -> Iterator[None]:
-        """Note the files that the block reads here; then raise `MoreFiles` if any is new."""
+        """Record which data files in or near the node's folder are read inside the block.
+
+        If any of them is new, add it to the node and raise `MoreFiles` at the end of the block.
+        """
         plain, opened, without_encoding = io.open, list[Path](), set[Path]()
 
         def noting(file: Any, mode: str = "r", *arguments: Any, **options: Any) -> Any:
@@ -143,7 +154,7 @@ class NodeFolder:
             raise MoreFiles
 
     def _places(self) -> dict[str, str]:
-        """Return the `names` of the outline, without folders from which nothing is imported."""
+        """Return `outline.names`, without the folders from which nothing is imported."""
         files = self.outline.modules
         return {
             name: place
@@ -152,9 +163,10 @@ class NodeFolder:
         }
 
     def _find_default_encodings(self) -> Iterator[tuple[str, bool]]:
-        """Yield a sentence on each file that is read as other text here than on other systems.
+        """Yield (warning, is_misread) for each non-ASCII file that was opened without an encoding.
 
-        The flag says that the file is saved as UTF-8, so this system has certainly misread it.
+        Nothing is yielded if this system defaults to UTF-8. `is_misread` is True if the file is
+        valid UTF-8, so that this system has certainly decoded it wrongly.
         """
         usual = codecs.lookup(locale.getpreferredencoding(False)).name
         for path in sorted(self._without_encoding):
@@ -167,7 +179,7 @@ class NodeFolder:
                 yield sentence, _is_utf8(content)
 
     def _is_near(self, path: Path) -> bool:
-        """Return whether a path is in the node's folder or beside it, and no installed library."""
+        """Return whether `path` is in or beside the node's folder, and not part of a library."""
         around = Path(self._main).parent.parent
         if not path.is_relative_to(around) or path.is_relative_to(Path(os.__file__).parent):
             return False
@@ -176,7 +188,8 @@ class NodeFolder:
 
     def _listing(self, folder: str) -> set[str]:
         with suppress(OSError, ValueError):
-            return {*os.listdir(join(folder, ""))}  # E: alone is the current folder of that drive
+            # Add a slash, because on Windows `E:` alone means the current folder of that drive.
+            return {*os.listdir(join(folder, ""))}
         return set()
 
     def _text(self, path: str) -> str:

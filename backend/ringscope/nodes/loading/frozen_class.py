@@ -1,6 +1,7 @@
-"""A class of a notebook or a script as it is now: later cells must not change an earlier run.
+"""Freeze a class from a notebook or a script, so that later cells cannot change an earlier run.
 
-Its digest comes from bytecode, so it differs between versions of Python, unlike that of a file.
+The digest of such a class is computed from its bytecode. Unlike the digest of a file, it therefore
+differs between Python versions.
 """
 
 import linecache
@@ -21,16 +22,19 @@ from ringscope.user_classes import closure_values, own_copies, own_members
 
 
 def freeze(cls: type[Node]) -> tuple[type[Node], str, str]:
-    """Return a subclass with its own copy of the globals that it uses, and with bounded loops; a
-    text that differs if its behaviour may; and the like for the functions in its closures.
+    """Return a frozen subclass of `cls`, its fingerprint, and the fingerprint of its closures.
+
+    The subclass has its own copy of the globals that it uses, and is guarded against endless loops.
+    The first fingerprint is a text that changes whenever the behaviour of the class may change. The
+    second is the same for the functions in its closures.
     """
     freezer = _Freezer()
     members = {name: freezer.copy(name, value) for name, value in own_members(cls, Node).items()}
-    for base in cls.__bases__:  # reached by `super()`
+    for base in cls.__bases__:  # `super()` can reach these.
         freezer.copy("base", base)
     frozen = type(cls.__name__, (cls,), members | own_copies(members) | {"__doc__": cls.__doc__})
     known = len(freezer.fingerprint)
-    for function in freezer.enclosed:  # grows
+    for function in freezer.enclosed:  # The list grows during the loop.
         freezer.copy("enclosed", function)
     return frozen, "\n".join(freezer.fingerprint[:known]), "\n".join(freezer.fingerprint[known:])
 
@@ -39,7 +43,7 @@ class _Freezer:
     def __init__(self) -> None:
         self.fingerprint: list[str] = []
         self.enclosed: list[FunctionType] = []
-        self._globals: dict[int, dict[str, Any]] = {}  # by the id of the original
+        self._globals: dict[int, dict[str, Any]] = {}  # Keyed by the id of the original globals.
         self._classes: set[type | ModuleType] = set()
 
     def copy(self, name: str, value: Any) -> Any:
@@ -66,13 +70,14 @@ class _Freezer:
         return deepcopy(value) if is_plain_container(value) else value
 
     def _layout(self, layout: RingLayout) -> RingLayout:
-        for function in layout.peer, layout.key:  # it may be cached, partial, or a dict's `get`
+        # It may be a cached function, a `partial`, or the `get` of a dict.
+        for function in layout.peer, layout.key:
             for part in "__wrapped__", "func", "args", "keywords", "__self__":
                 self.copy(part, getattr(function, part, None))
         return replace(layout, **{name: self.copy(name, one) for name, one in vars(layout).items()})
 
     def _note(self, name: str, value: Any) -> None:
-        """Add to the fingerprint what a helper module of the author has, but no library."""
+        """Add `value` to the fingerprint, unless it is a function or class from a library."""
         if not callable(value) or is_own(getattr(value, "__module__", None) or "builtins"):
             self.copy(name, value)
 
@@ -112,7 +117,7 @@ def _words(code: CodeType) -> object:
 
 
 def is_compiled_from(code: CodeType, source: str) -> bool:
-    """Return whether `source` has the function of `code`, with or without bounded loops."""
+    """Return whether `code` seems to be compiled from `source`, with or without loop guards."""
     with suppress(SyntaxError, KeyError):
         pair = _compiled(source, code.co_filename)[code.co_qualname, code.co_firstlineno]
         return any(_is_alike(one, code) for one in pair)
@@ -120,7 +125,7 @@ def is_compiled_from(code: CodeType, source: str) -> bool:
 
 
 def _guarded(code: CodeType) -> CodeType:
-    """Return `code` with bounded loops, if its source can be found and has not changed."""
+    """Recompile `code` with loop guards. Return it as it is if its source is missing or changed."""
     source = "".join(linecache.getlines(code.co_filename))
     with suppress(SyntaxError, KeyError):
         plain, guarded = _compiled(source, code.co_filename)[code.co_qualname, code.co_firstlineno]

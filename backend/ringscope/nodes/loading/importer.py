@@ -1,7 +1,8 @@
-"""Executes the files of a node from memory, as modules that no other node can import.
+"""Import a node's files from memory, as modules that no other node can import.
 
-They are named `raft@DIGEST.timing`, and only the node's own `import timing` means that.  So helpers
-of one name never meet, and a file that is saved again does not change a version that is loaded.
+A helper `timing.py` becomes the module `raft@DIGEST.timing`, and only the node's own `import
+timing` resolves to it. Helpers of different nodes therefore never clash, and saving a file does not
+change a version that is already loaded.
 """
 
 import builtins
@@ -21,13 +22,15 @@ from ringscope.nodes.loading.sources import NodeSources
 
 
 class NodeImporter:
-    """The finder and loader of one version of a node.
+    """The import finder and loader for one version of a node.
 
-    folder: where `__file__` says that the files are.
-    on_missing: is told the dotted name of each import that is none of these files, and whether
-    that name begins in `folder`.
-    on_loaded: is told each module that has been executed.
-    outside: has seen that execution.
+    `folder` is the directory that the modules' `__file__` points into.
+
+    Attributes:
+        on_missing: Called for each import that is not one of the node's files, with the parts of
+            its dotted name and whether that name is relative to `folder`.
+        on_loaded: Called with each module after it has been executed.
+        outside: Records uses of the real clock and of randomness while the modules are executed.
     """
 
     def __init__(self, reference: str, sources: NodeSources, folder: Path) -> None:
@@ -40,7 +43,7 @@ class NodeImporter:
         vars(self._importlib).update(
             import_module=self._import_module, __getattr__=lambda name: getattr(importlib, name)
         )
-        #: By the name of a module its file; "" for a folder without `__init__.py`.
+        #: Maps each module name to its file, or to "" for a folder without `__init__.py`.
         self._files = {reference: sources.main}
         if not sources.is_one_file:
             self._files = self._files_by_name()
@@ -56,7 +59,7 @@ class NodeImporter:
             return importlib.import_module(main)
         finally:
             if self._sources.mention("__file__") or not self._sources.is_one_file:
-                # Else the next node would find this one's helpers.
+                # Undo the node's additions to `sys.path`, or the next node would find its helpers.
                 around = (self._folder / self._sources.main).parent.parent
                 sys.path[:] = [
                     one
@@ -66,11 +69,11 @@ class NodeImporter:
 
     @property
     def modules(self) -> list[ModuleType]:
-        """Those that have been executed."""
+        """The node's modules that have been imported so far."""
         return [sys.modules[name] for name in self._files if name in sys.modules]
 
     def unload(self) -> None:
-        """Forget the modules."""
+        """Unregister this importer, and remove its modules from `sys.modules`."""
         del _IMPORTERS[self._reference]
         for name in self._files:
             sys.modules.pop(name, None)
@@ -82,7 +85,7 @@ class NodeImporter:
             files |= {self._name_of("/".join(parts[:end])): "" for end in range(1, len(parts))}
         for path in sorted(self._sources.modules, key=lambda path: path.endswith("__init__.py")):
             files[self._name_of(f"/{splitext(path)[0]}".removesuffix("/__init__")[1:])] = path
-        if main not in files.values():  # a package has its name
+        if main not in files.values():  # A package has the same name as the main file.
             files[self._name_of(f"{splitext(main)[0]}-main")] = main
         return files
 
@@ -93,7 +96,7 @@ class NodeImporter:
     # --- for Python -------------------------------------------------------------------------
 
     def find_spec(self, name: str) -> ModuleSpec | None:
-        """Return how to load the module `name`, if it is one of these files."""
+        """Return the spec of the module `name`, or None if it is not one of the node's modules."""
         if (file := self._files.get(name)) is None:
             if self.on_missing:
                 self.on_missing(name.split(".")[1:], True)
@@ -104,7 +107,7 @@ class NodeImporter:
         return ModuleSpec(name, self, origin=file, is_package=is_package)  # type: ignore[arg-type]
 
     def create_module(self, spec: ModuleSpec) -> None:
-        """Let Python make the module."""
+        """Return None, so that Python creates the module in the default way."""
 
     def exec_module(self, module: ModuleType) -> None:
         """Execute the file of a module."""
@@ -151,16 +154,16 @@ class NodeImporter:
 
 
 def _open(*arguments: Any, **options: Any) -> Any:
-    """Call the `open` of this moment, which `NodeFolder.watching` replaces."""
+    """Look up `builtins.open` on each call, because `NodeFolder.watching` replaces it."""
     return builtins.open(*arguments, **options)
 
 
-#: By reference.
+#: The active importers, keyed by the reference of their node.
 _IMPORTERS: dict[str, NodeImporter] = {}
 
 
 class _Finder:
-    """The one entry of `sys.meta_path` for all nodes."""
+    """The single entry in `sys.meta_path` for all nodes. It delegates to their importers."""
 
     @staticmethod
     def find_spec(name: str, path: object = None, target: object = None) -> ModuleSpec | None:

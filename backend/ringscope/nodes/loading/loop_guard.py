@@ -1,6 +1,6 @@
-"""Compiles users' code so that an endless loop ends with an error.
+"""Compile a user's code so that an endless loop raises an error.
 
-Loops count their rounds.  Unlike a time limit, that stops them at the same point on every machine.
+Each loop counts its iterations. Unlike a time limit, this stops at the same point on every machine.
 """
 
 import ast
@@ -9,7 +9,7 @@ from traceback import walk_tb
 from types import CodeType
 from typing import Any
 
-#: Rounds of a loop, together with those of the loops inside it.
+#: The maximum number of iterations of a loop, including those of its nested loops.
 MAX_ROUNDS = 1_000_000
 _COUNT = f"""
 _rounds_ += 1
@@ -22,20 +22,20 @@ if _rounds_ > {MAX_ROUNDS}:
 
 
 def compile_guarded(source: str | ast.Module, filename: str) -> CodeType:
-    """Return the code of a module whose loops are bounded; raises `SyntaxError`."""
+    """Compile a module so that its loops raise after `MAX_ROUNDS`. May raise `SyntaxError`."""
     tree = _LoopGuard().visit(ast.parse(source, filename) if isinstance(source, str) else source)
     code: CodeType = compile(tree, filename, "exec", dont_inherit=True)
     return code
 
 
 def is_from_guard(error: BaseException) -> bool:
-    """Return whether an exception has ended an endless loop."""
+    """Return whether `error` was raised because a loop exceeded `MAX_ROUNDS` iterations."""
     frames = [frame for frame, _ in walk_tb(error.__traceback__)]
     return any(one.f_locals.get("_rounds_", 0) > MAX_ROUNDS for one in frames[-1:])
 
 
 def nested_code(code: CodeType) -> Iterator[CodeType]:
-    """Yield `code` and that of all functions and classes inside it."""
+    """Yield `code` and the code objects of all functions and classes nested in it."""
     yield code
     for constant in code.co_consts:
         if isinstance(constant, CodeType):

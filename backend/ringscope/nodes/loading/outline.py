@@ -1,6 +1,7 @@
-"""What files of Python show without being executed: whom they import, and which have a node.
+"""Find the imports and node classes of Python files without executing them.
 
-Paths have slashes.  They may be those of an archive, since a grader must not execute what it reads.
+A grader must not execute the files that it reads. Paths use forward slashes, and may refer to files
+inside an archive.
 """
 
 import ast
@@ -13,23 +14,26 @@ from importlib.machinery import FrozenImporter
 from importlib.util import find_spec
 from posixpath import dirname, join
 
-#: A node in the usual spelling; it shows also in a file with a syntax error.
+#: Matches the usual definition of a node class, even in a file that has a syntax error.
 _NODE_CLASS = re.compile(
     r"^class \w+\([^)]*\b(Node|rs\.Program|ringscope\.Program)\b", re.MULTILINE
 )
 _BASES = ("Node", "Program")
-#: Aliases and bases that are followed from a class to `Node`; this also ends cycles.
+#: The maximum number of aliases and base classes to follow from a class to `Node`. This ends
+#: cycles.
 _MAX_STEPS = 12
 
 
 class Outline:
-    """The imports of the file `main`, found as if Python ran it as a script or in its package.
+    """The files that `main` imports, resolved as if Python ran it as a script or in its package.
 
-    listing: returns the names in a folder; read: the text of a file.
-    modules: by path the text of `main` and of the files that it imports, directly or not.
-    names: by the name that imports it, the path of a module or package, without `.py`.
-    roots: the folders in which such names are looked up.
-    tried: the paths at which a file was looked for.
+    `listing` returns the names in a folder, and `read` returns the text of a file.
+
+    Attributes:
+        modules: The text of `main` and of each file that it imports, directly or not, by path.
+        names: Maps each top-level import name to the path of its module or package, without `.py`.
+        roots: The folders in which top-level names are looked up.
+        tried: Every path that was checked for existence.
     """
 
     def __init__(
@@ -47,23 +51,24 @@ class Outline:
         self.add_file(main)
 
     def add_file(self, path: str) -> None:
-        """Add a file of Python, and all that it imports."""
+        """Add a Python file and, recursively, the files that it imports."""
         if path not in self.modules:
             self.modules[path] = text = self._read(path)
             self._syntax[path] = _parse(text)
             self.follow(path)
 
     def follow(self, path: str) -> None:
-        """Add what a file imports anywhere, also inside its functions."""
+        """Add the files that the file at `path` imports, including imports inside functions."""
         for one in ast.walk(self._syntax[path]):
             if isinstance(one, ast.Import | ast.ImportFrom):
                 for _, level, parts in _imports(one):
                     self.find(parts, level, path)
 
     def find(self, parts: Sequence[str], level: int = 0, origin: str = "") -> tuple[str, list[str]]:
-        """Add the files that a dotted name leads through; return the last, and the rest of it.
+        """Resolve the dotted name `parts`, and add every file on the way.
 
-        level: of a relative import in the file `origin`.  The file is "" if there is none.
+        Returns the last file found ("" if there is none) and the remaining parts of the name. For a
+        relative import, `level` is the number of leading dots and `origin` is the importing file.
         """
         if not level:
             place = self._place_of(parts[0])
@@ -75,7 +80,7 @@ class Outline:
     def descend(
         self, place: str, parts: Sequence[str], is_folder: bool = False
     ) -> tuple[str, list[str]]:
-        """Do as `find` does, from the module or package at `place`."""
+        """Resolve `parts` inside the module or package at `location`. Return the same as `find`."""
         is_package = self._is_package(place)
         if not (is_package or is_folder) and self._has(f"{place}.py"):
             self.add_file(f"{place}.py")
@@ -90,7 +95,10 @@ class Outline:
         return file, [*parts]
 
     def lineage(self) -> list[str]:
-        """Return the files from the last node of `main` up to `Node`; none if it has no node."""
+        """Return the files that define the last node class in `main` and its base classes.
+
+        The list is empty if `main` defines no node.
+        """
         classes = [one for one in _statements(self._syntax[self.main]) if type(one) is ast.ClassDef]
         found = (self._lineage(self.main, [one.name], _MAX_STEPS) for one in reversed(classes))
         files = next((one for one in found if one is not None), None)
@@ -100,7 +108,7 @@ class Outline:
         return [*dict.fromkeys(files or ())]
 
     def _lineage(self, path: str, name: Sequence[str], steps: int) -> list[str] | None:
-        """Return the files of the class with this dotted name and its bases, if it is a node."""
+        """Return the files that define the class `name` and its bases, or None if it is no node."""
         for one in _statements(self._syntax[path]) if name and steps else ():
             meanings: list[tuple[str, list[str]]] = []
             match one:
@@ -129,7 +137,7 @@ class Outline:
         return path.rpartition("/")[2] in self._listing(dirname(path))
 
     def _place_of(self, name: str) -> str | None:
-        """Return the module or package that an absolute import of `name` means, if it is ours."""
+        """Return the path that `import name` resolves to, or None if it is not the user's code."""
         if name in self.names or _is_built_in(name):
             return self.names.get(name)
         places = [join(root, name) for root in self.roots]
@@ -139,13 +147,16 @@ class Outline:
                 self._has(file) and not self._only_has_name_of_library(name, file)
             ):
                 return self.names.setdefault(name, place)
-        for place in places:  # as in Python, a folder without `__init__.py` comes last
+        for place in places:  # As in Python, a folder without `__init__.py` comes last.
             if self._has(place) and self._listing(place) and not _is_installed(name):
                 return self.names.setdefault(name, place)
         return None
 
     def _only_has_name_of_library(self, name: str, file: str) -> bool:
-        """A node in `queue.py` does not hide Python's module from itself or from other nodes."""
+        """Return whether `file` is a node that is named like a standard module, as in `queue.py`.
+
+        Such a file must not hide the standard module from itself or from other nodes.
+        """
         return name in sys.stdlib_module_names and (
             file == self.main or _NODE_CLASS.search(self._read(file)) is not None
         )
@@ -165,7 +176,7 @@ def _is_installed(name: str) -> bool:
 
 
 def _parse(text: str) -> ast.Module:
-    """Return the syntax of a file, or none: its mistake is reported when it is executed."""
+    """Parse `text`. On an error, return an empty module; executing the file will report it."""
     try:
         with warnings.catch_warnings(action="ignore"):
             return ast.parse(text)
@@ -174,7 +185,7 @@ def _parse(text: str) -> ast.Module:
 
 
 def _imports(statement: ast.Import | ast.ImportFrom) -> Iterator[tuple[str, int, list[str]]]:
-    """Yield for each import the name that it binds, its level, and the dotted name of its goal."""
+    """Yield (bound name, relative import level, parts of the dotted target) for each import."""
     for one in statement.names:
         if isinstance(statement, ast.Import):
             yield one.asname or one.name.partition(".")[0], 0, one.name.split(".")
@@ -185,7 +196,7 @@ def _imports(statement: ast.Import | ast.ImportFrom) -> Iterator[tuple[str, int,
 
 
 def _statements(block: ast.AST) -> Iterator[ast.AST]:
-    """Yield the statements of a module, also those under `if` and `try`."""
+    """Yield the top-level statements of a module, including those inside `if` and `try`."""
     for one in ast.iter_child_nodes(block):
         yield one
         if isinstance(one, ast.If | ast.Try | ast.ExceptHandler):

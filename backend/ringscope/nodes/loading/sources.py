@@ -1,7 +1,7 @@
-"""The files of a node as one value, and as one text.
+"""`NodeSources` holds all files of a node, and packs them into a single text.
 
-That text is what a digest covers, and what travels to workers and into stored runs.  For a node of
-one file it is that file, so such a node needs no other form.
+That text is hashed for the digest, sent to workers and saved with stored runs. If a node is a
+single Python file, the text is simply the contents of that file.
 """
 
 from collections.abc import Mapping, Sequence
@@ -16,14 +16,17 @@ _HEADER = "# The files of a node of Ringscope\n"
 
 
 class NodeSources(msgspec.Struct, frozen=True, omit_defaults=True):
-    """Paths have slashes, and begin in the innermost folder that contains all files.
+    """All files of one version of a node.
 
-    main: the path of the file with the node.
-    modules: by path the text of each file of Python, also of `main`.
-    names: by the name that imports it, the path of a module or package, without `.py`.
-    data: by path the content of each other file that the node reads.
-    folders: by the name that the class of a program gives it, the path of each of its folders.
-    listed: the folders in these, with a final slash, and the files that are too large for `data`.
+    Paths use forward slashes, and are relative to the innermost folder that contains all files.
+
+    Attributes:
+        main: The path of the file that defines the node.
+        modules: The text of each source file, including `main`, by path.
+        names: Maps each top-level import name to the path of its module or package, without `.py`.
+        data: The contents of each other file that the node reads, by path.
+        folders: Maps each folder name in a `Program` class to the path of that folder.
+        listed: The directories in `folders`, with a trailing slash, and files too large for `data`.
     """
 
     main: str
@@ -35,7 +38,10 @@ class NodeSources(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @classmethod
     def of(cls, file: str, text: str) -> "NodeSources":
-        """Return the sources in `text`; `file` names a single one.  Raises `ScenarioError`."""
+        """Unpack `text`, or treat it as the single file `file` if it is not packed.
+
+        Raises `ScenarioError` if a packed text is damaged.
+        """
         if not is_packed(text):
             return cls(file, {file: text})
         try:
@@ -54,7 +60,7 @@ class NodeSources(msgspec.Struct, frozen=True, omit_defaults=True):
         return len(self.modules) == 1 and not (self.names or self.data or self.folders)
 
     def mention(self, word: str) -> bool:
-        """Return whether a module contains the word."""
+        """Return whether the text of any source file contains `word`."""
         return any(word in text for text in self.modules.values())
 
     def write(self, folder: Path) -> None:
@@ -69,19 +75,20 @@ class NodeSources(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def text(self) -> str:
-        """All of it."""
-        if self.is_one_file and not self.main.endswith(CPP_FILES):  # a plain text is Python
+        """All files as one string: the source of a lone Python file, or a header and JSON."""
+        # An unpacked text is always read as Python.
+        if self.is_one_file and not self.main.endswith(CPP_FILES):
             return self.modules[self.main]
         return _HEADER + msgspec.json.encode(self, order="sorted").decode() + "\n"
 
 
 def is_packed(text: str) -> bool:
-    """Return whether `text` is that of several files."""
+    """Return whether `text` is in the packed form of `NodeSources.text` instead of plain Python."""
     return text.startswith(_HEADER)
 
 
 def may_hide_files(text: str) -> bool:
-    """Return whether a module may need files that no import statement names."""
+    """Return whether the source `text` may need files that its import statements do not name."""
     return any(word in text for word in ("__file__", "__import__", "import_module", "sys.path"))
 
 

@@ -1,4 +1,4 @@
-"""Which files of a whole folder belong to a version of a program."""
+"""Select and read the files in a program's folder that make up a version of the program."""
 
 import os
 from collections.abc import Iterator
@@ -7,14 +7,20 @@ from typing import NamedTuple
 
 from ringscope.actions.line_parser import ScenarioError
 
-#: The most files of a folder, and the most bytes of one that is no code.
+#: The maximum number of files in a folder, and the maximum size in bytes of a non-Python file.
 MAX_FILES, MAX_DATA = 2_000, 100_000
-#: What a program or its tools have written, and no program reads.
+#: Suffixes of files that programs and tools write, and that no program needs to read.
 _OUTPUT = (".log", ".pyc", ".out", ".pdf", ".swp", "~")
 
 
 class FolderContent(NamedTuple):
-    """files: by path, their content; listed: see `NodeSources`; paths: all that were looked at."""
+    """The result of `read_folder`.
+
+    Attributes:
+        files: The contents of each file that was read, by path.
+        listed: The directories, with a trailing slash, and the files that were too large to read.
+        paths: All files and directories that were considered.
+    """
 
     files: dict[str, bytes]
     listed: list[str]
@@ -22,9 +28,10 @@ class FolderContent(NamedTuple):
 
 
 def read_folder(folder: Path, room: int) -> FolderContent:
-    """Return all code below a folder, and as many small files as fit into `room` bytes with it.
+    """Read all Python files below `folder`, and as many small files as fit in `capacity` bytes.
 
-    Raises `ScenarioError` if it cannot be read, or has too many files.
+    The Python files count towards `capacity`. Raises `ScenarioError` if the folder cannot be read
+    or has too many files.
     """
     try:
         paths = [*_paths(folder)]
@@ -32,7 +39,7 @@ def read_folder(folder: Path, room: int) -> FolderContent:
         found = FolderContent(
             {}, [f"{one.as_posix()}/" for one in paths if one not in sizes], paths
         )
-        # By their parts, since paths themselves are compared without their case on Windows.
+        # Sort by `parts`, because on Windows the paths themselves compare case-insensitively.
         for path in sorted(sizes, key=lambda one: (one.suffix != ".py", sizes[one], one.parts)):
             if path.suffix != ".py" and sizes[path] > min(MAX_DATA, room):
                 found.listed.append(path.as_posix())
@@ -59,12 +66,12 @@ def _is_plain(name: str) -> bool:
 
 
 def _is_foreign(folder: Path) -> bool:
-    """Return whether a folder belongs to a tool, or has the runs that Ringscope has written."""
+    """Return whether a folder belongs to a tool, or holds runs that Ringscope has written."""
     if not _is_plain(folder.name) or folder.name in ("__pycache__", "node_modules", "runs"):
         return True
     return (folder / "pyvenv.cfg").exists()
 
 
 def _is_scenario(path: Path, content: bytes) -> bool:
-    """Saving a finding beside the program must not make it another version."""
+    """Detect a scenario file. Saving one beside a program must not change the program's digest."""
     return path.suffix == ".conf" and b"MAX_NNB" in content.upper()

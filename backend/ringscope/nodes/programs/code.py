@@ -1,4 +1,4 @@
-"""One version of a program with the class that describes it, and what follows from its pace."""
+"""`ProgramCode` is one version of a user's program, with deadlines derived from a trial run."""
 
 import re
 from collections.abc import Callable, Iterator, Sequence
@@ -30,27 +30,31 @@ from ringscope.workloads.declared import DeclaredWorkload
 from ringscope.workloads.draws import Draws
 from ringscope.workloads.shipped import WORKLOADS
 
-#: What a program with a member list is taken to assume, unless it says: the course's requirement.
+#: The default assumptions of a program with a member list. They match the course's requirements.
 _OF_A_DETECTOR = Assumptions(
     loss=False, duplication=False, reordering=False, delay=0, crashes=3, restarts=False, skew=0
 )
-#: A deadline is so many times what the trial has measured.
+#: A deadline is this many times the duration measured in the trial.
 _SLACK = 3
 
 
 class ProgramCode(NodeCode):
-    """A class derived from `Program`, with the files of its program.  Making one plays a trial.
+    """A user's `Program` subclass with the program's files. Creating one may start a trial run.
 
-    files: its `sources`; class_name: of the user's class; size: of its usual group.
-    judges_lists: its member list is known well enough to be judged.
-    unjudged: if it may be a failure detector and is not judged as one, why, and what to declare.
+    Attributes:
+        files: The same as `sources`, but never None.
+        size: The number of peers in the default group.
+        pace: The results of the trial run.
+        judges_lists: Whether the member list was identified reliably enough to be checked.
+        unjudged: If the program may be a failure detector but is not checked as one, a message with
+            the reason and the fix. Otherwise "".
     """
 
     language = "program"
 
     @classmethod
     def gather(cls, node: type[Node], file: str, folder: NodeFolder) -> None:
-        """Add the program's folder and its libraries."""
+        """Add the program's folder and its library folders to `folder`."""
         folder.include(settings_of(file, own_members(node, Node)).folders)
 
     def __init__(
@@ -69,7 +73,7 @@ class ProgramCode(NodeCode):
         if not all(one in sources.folders for one in settings.folders):
             raise ScenarioError(f"{sources.main}: this copy lacks its program; name the original")
         super().__init__(reference, _with_clients(cls), sources, scenario)
-        del LOADED[reference]  # until the trial is over
+        del LOADED[reference]  # It is registered again once the trial has succeeded.
         self._check_operations(declared)
         given = re.search(r"(?:MAX_NNB|PEERS|NODES)\s*:\s*(\d+)", scenario or "", re.IGNORECASE)
         named = len(settings.hosts)
@@ -100,7 +104,7 @@ class ProgramCode(NodeCode):
         LOADED[reference] = self
 
     def _check_handlers(self) -> None:
-        """Check nothing: the methods of a program may wait."""
+        """Skip the checks for handlers, because the methods of a program may block or be async."""
 
     def _check_operations(self, declared: dict[str, Any]) -> None:
         for kind in self.operations:
@@ -115,7 +119,7 @@ class ProgramCode(NodeCode):
                 raise ScenarioError(f"{self.files.main}: in a Program, {cure}") from None
 
     def describe_build(self) -> str:
-        """Return a sentence on what the trial has shown."""
+        """Return a sentence with the results of the trial run, such as the length of a tick."""
         pace = self.pace
         seen = [f"a tick is {pace.tick_ms} ms"]
         if pace.member_list not in ("", "view"):
@@ -131,24 +135,28 @@ class ProgramCode(NodeCode):
     # --- times ----------------------------------------------------------------------------------
 
     def ticks(self, seconds: float) -> int:
-        """Return the ticks of so many seconds."""
+        """Convert seconds to ticks, rounding up."""
         return ceil(seconds * 1000 / self.pace.tick_ms)
 
     @property
     def detects_within(self) -> tuple[int, int] | None:
-        """The ticks of the setting with this name."""
+        """The class's `detects_within` setting converted to ticks, or None if it is not set."""
         bounds = self.settings.detects_within
         return bounds and (self.ticks(bounds[0]), self.ticks(bounds[1]))
 
     @property
     def settle_ticks(self) -> int:
-        """The tick, a round one, by which its group works unless something is in the way."""
+        """The tick by which the group should work if there are no faults, as a multiple of 10."""
         started = self.ticks(starts_at(self, self.size) + 1)
         return _rounded(max(started, (self.pace.settled or self.ticks(5)) * 3 // 2))
 
     @property
     def _recovery_ticks(self) -> int:
-        """A run without faults shows no timer for connecting again, so it gets 300 at least."""
+        """The default number of ticks that the program gets to recover from faults.
+
+        A program with clients gets at least 300, since a fault-free trial reveals no reconnect
+        timers.
+        """
         if self.operations:
             return max(300, self.ticks(10), _SLACK * self.settle_ticks)
         return self._cleanup_ticks + self.settle_ticks
@@ -162,7 +170,7 @@ class ProgramCode(NodeCode):
 
     @property
     def defaults(self) -> Sequence[tuple[str, int]]:
-        """The keys of a `.conf` that follow from its pace, each with its value."""
+        """The default scenario settings derived from the trial, as (key, value) pairs."""
         lasting = 500 if self.operations else self._cleanup_ticks + 100
         return (
             ("TICKS", self.settle_ticks + lasting),
@@ -174,7 +182,7 @@ class ProgramCode(NodeCode):
     # --- the trial ------------------------------------------------------------------------------
 
     def _measured(self, member_list: str) -> Pace:
-        """Return the pace, which is kept for later processes."""
+        """Return the results of the trial run, which are cached in memory and on disk."""
         ours = [one.read_bytes() for one in sorted(GUEST.parent.rglob("*.py"))]
         key = sha256(repr((self.reference, self.settings.python, ours)).encode()).hexdigest()
         kept = [folder / key for folder in _pace_folders()]
@@ -191,13 +199,13 @@ class ProgramCode(NodeCode):
         return _PACES[key]
 
     def _requests(self) -> Iterator[Request]:
-        """Yield random operations without end, if it has any."""
+        """Yield an endless stream of random client operations, or none if the program has none."""
         draws = Draws(cast(DeclaredWorkload, self.workload), 1)
         while self.operations:
             yield draws.draw(0, None)
 
     def _calls(self) -> Iterator[tuple[str, list[Any]]]:
-        """Yield the `_requests` as the names of methods with their arguments."""
+        """Yield the operations of `_requests` as (method name, arguments) pairs."""
         workload = cast(DeclaredWorkload, self.workload)
         for one in self._requests():
             key = [one.key] if workload.has_keys else []
@@ -225,7 +233,7 @@ class ProgramCode(NodeCode):
         if self.settings.tick_ms is None and pace.tick_ms == SHORT_TICK:
             yield f"{name}: its timeouts need a quick network, so a tick is {SHORT_TICK} ms"
         if self.settings.member_list and not pace.member_list:
-            if pace.refusal:  # a limit that the program has hidden is the more likely cause
+            if pace.refusal:  # More likely, the program hit a limit of Ringscope and hid the error.
                 raise ScenarioError(pace.refusal)
             raise ScenarioError(
                 f"{self.files.main}: no variable {self.settings.member_list} ever names a peer by "
@@ -250,7 +258,7 @@ class ProgramCode(NodeCode):
             yield f"{name}: some peer never answers clients, so progress is not judged"
 
     def _usual_scenario(self) -> str:
-        """Return a crash once the group works, and some operations around it."""
+        """Return the default scenario: a crash after start-up, and operations around it."""
         first, gap = self.settle_ticks, dict(self.defaults)["OPERATION_TIMEOUT"]
         ticks = [first + n * gap for n in range(3)] + [first + 400 + n * 10 for n in range(5)]
         lines = [(tick, one.text) for tick, one in zip(ticks, self._requests(), strict=False)]
@@ -261,12 +269,12 @@ class ProgramCode(NodeCode):
         return f"MAX_NNB: {self.size}\n\n{timeline}"
 
 
-#: By digest of all that they depend on.
+#: Cached trial results, keyed by a digest of everything that they depend on.
 _PACES: dict[str, Pace] = {}
 
 
 def _pace_folders() -> list[Path]:
-    from ringscope.kernel.folders import cache_folders  # the static site has none
+    from ringscope.kernel.folders import cache_folders  # The static site lacks this module.
 
     return [folder / "paces" for folder in cache_folders(shared=True)[:1]]
 
@@ -276,7 +284,7 @@ def _rounded(ticks: int) -> int:
 
 
 def _with_clients(cls: type[Node]) -> type[Node]:
-    """Return a subclass whose operations look like the handlers of a node; none is called."""
+    """Return a subclass whose operations are dummies with the signature of a node's handlers."""
     members = own_members(cls, Node)
     workload = members.get("workload", "store")
     model = WORKLOADS.get(workload) if isinstance(workload, str) else workload

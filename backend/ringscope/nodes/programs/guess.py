@@ -1,4 +1,4 @@
-"""Writes the class for a program from what its files show.  Nothing of it is executed."""
+"""Generate a `Program` class by guessing its settings from the source, without running it."""
 
 import ast
 import json
@@ -13,12 +13,12 @@ from typing import NamedTuple
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.nodes.loading.whole_folder import read_folder
 
-#: A host whose first label ends with a number, or with a field for one; and its domain.
+#: Matches a host name whose first label ends with a number or a format field, as in `vm01.cs.edu`.
 _HOST = re.compile(
     r"\b([a-z][a-z0-9-]*?)(\d\d?|\{[^{}]*\}|%\d*[ds])"
     r"((?:\.[a-z][a-z0-9-]+)*\.(?:edu|org|com|net|local))\b"
 )
-#: A whole name in quotes, with a digit in its first label: one with a domain, or one before a port.
+#: Matches a quoted host name with a digit in its first label, followed by a domain or a port.
 _NAMED_HOST = re.compile(
     r"['\"]([a-z][a-z-]*\d[a-z0-9-]*)"
     r"(?:((?:\.[a-z][a-z0-9-]+)*\.(?:edu|org|com|net|local|internal))['\":]|(?:['\"], ?|:)\d{4})"
@@ -32,7 +32,7 @@ _GROUP = re.compile(r"\[[^\n]*\.(?:edu|org|com|net|local)[^\n]* in range\(1, ?(\
 
 
 class Guess(NamedTuple):
-    """A line of the class, and the reason for it."""
+    """One guessed setting of the class, with its value as Python source and the reason for it."""
 
     name: str
     value: str
@@ -40,8 +40,10 @@ class Guess(NamedTuple):
 
 
 def guess_class(folder: Path, named: str) -> tuple[str, list[Guess]]:
-    """Return the text of a file for the program in `folder`, which it calls `named`, and what is
-    guessed in it.  Raises `ScenarioError` if there is no Python.
+    """Return the source of a `Program` class for the program in `folder`, and the guesses in it.
+
+    `named` is the path to write as the class's `folder` setting. Raises `ScenarioError` if the
+    folder has no Python file.
     """
     files = read_folder(folder, 1_000_000).files
     texts = {
@@ -82,7 +84,7 @@ def _tree_of(text: str) -> ast.Module | None:
 
 
 def _code_of(text: str) -> str:
-    """Return a module without its comments, which often have the settings of earlier times."""
+    """Remove the comments from Python source, since they often contain outdated settings."""
     with suppress(RecursionError):
         if tree := _tree_of(text):
             return ast.unparse(tree)
@@ -90,13 +92,13 @@ def _code_of(text: str) -> str:
 
 
 def _is_data(path: Path, source: str) -> bool:
-    """Return whether the program may read a file; notes and licences name other hosts."""
+    """Return whether the program may read this file. Notes and licences name unrelated hosts."""
     is_likely = path.name in source or re.search("host|peer|node|member|conf|intro", path.stem)
     return bool(is_likely) and path.suffix not in (".py", ".md")
 
 
 def _commands(source: str) -> Iterator[Guess]:
-    """Yield what is typed to join and to leave: that word, or its number in a menu."""
+    """Guess the commands to type for joining and leaving: the word itself, or a menu number."""
     for name, word in (("types", "join"), ("leaves", "leave")):
         for typed in (word, *re.findall(rf"(?i)(\d)[.):] ?{word}", source)):
             if re.search(rf"(?:[=!]=|case|in [(\[]|startswith\() ?['\"]{typed}['\"]", source):
@@ -105,9 +107,9 @@ def _commands(source: str) -> Iterator[Guess]:
 
 
 def _reached(main: str, modules: Mapping[str, str]) -> list[str]:
-    """Return a file, and those that it seems to import, directly or not."""
+    """Return `main` and the files that it seems to import, directly or not."""
     found = [main]
-    for path in found:  # grows
+    for path in found:  # The list grows during the loop.
         words = {
             *re.findall(r"\w+", " ".join(re.findall(r"(?m)^\s*(?:from|import) .*", modules[path])))
         }
@@ -125,7 +127,7 @@ def _score(path: str, modules: Mapping[str, str]) -> tuple[object, ...]:
 
 
 def _hosts(text: str) -> str:
-    """Return the value for `hosts`; empty if the text names none."""
+    """Guess the `hosts` setting as Python source, or return "" if `text` names no hosts."""
     patterns = Counter[str]()
     for stem, number, domain in _HOST.findall(text):
         has_zero = len(number) == 2 if number.isdecimal() else "02" in number or "zfill" in number
@@ -142,7 +144,7 @@ def _hosts(text: str) -> str:
 
 
 def _places(text: str) -> Iterator[Guess]:
-    """Yield the names, addresses or ports of the peers."""
+    """Guess the settings `hosts`, `ips` or `ports` from the program's text."""
     if hosts := _hosts(text):
         yield Guess("hosts", hosts, "it names such hosts")
     if ips := [*dict.fromkeys(_ADDRESS.findall(text))][:10]:
@@ -160,7 +162,7 @@ def _places(text: str) -> Iterator[Guess]:
 
 
 def _arguments(text: str, places: Mapping[str, str]) -> Iterator[str]:
-    """Yield the words that `argparse` demands, `getopt` takes, or that come from `sys.argv`."""
+    """Guess the command-line arguments from the use of `argparse`, `getopt` and `sys.argv`."""
     nodes = ast.walk(tree) if (tree := _tree_of(text)) else ()
     calls = [one for one in nodes if isinstance(one, ast.Call) and one.args]
     for call in sorted(calls, key=lambda call: call.lineno):
@@ -181,9 +183,10 @@ def _arguments(text: str, places: Mapping[str, str]) -> Iterator[str]:
 
 
 def _value(name: str, places: Mapping[str, str]) -> str:
-    """Return what an argument of this name may be; its name in capitals if nothing fits.
+    """Guess the value of a command-line argument from its name, or return the name in capitals.
 
-    places: the guesses by name, the usual `port`, and the form of the `introducer` if it shows.
+    `known` has the settings guessed so far, the most common `port`, and perhaps the format of the
+    `introducer` argument.
     """
     words = {*re.findall("[a-z]+", re.sub("(?<=[a-z])(?=[A-Z])", "_", name).lower())}
     is_local = "ports" in places

@@ -1,4 +1,4 @@
-"""One life of a peer as a series of requests and replies."""
+"""One incarnation of a program's peer, from start to crash, as a series of requests and replies."""
 
 import marshal
 from collections.abc import Mapping, Sequence
@@ -17,33 +17,33 @@ from ringscope.nodes.programs.machine import (
 from ringscope.nodes.programs.settings import Settings
 from ringscope.nodes.programs.tape import Tape
 
-#: By path, the files that differ from those of the program; None: it is removed.
+#: The files that differ from the program's own, by path. None marks a deleted file.
 Disk: TypeAlias = Mapping[str, bytes | None]
-#: Kind, the two ports, data, and the header of TCP.
+#: (kind, source port, destination port, data, TCP header).
 RawPacket: TypeAlias = tuple[str, int, int, bytes, tuple[int, ...]]
-#: Cause, its number, the threads that ran, and their records; see `guest.journal`.
+#: (cause, number of the packet or client, threads that ran, records). See `guest.journal`.
 Step: TypeAlias = tuple[str, int, list[str], list[tuple[Any, ...]]]
 
-#: The request that ends the program, and leaves the machine up.
+#: The request that kills the program but leaves its simulated machine running.
 KILL: tuple[int, str, list[Any]] = 0, "kill", []
 
 REPEAT_ADVICE = (
     "let it not depend on id(), on paths or times of files, on the order of a set of a library's "
     "objects, or on a library in C with a clock or chance of its own"
 )
-#: Seconds after which the second peer starts, if they start one by one, and each further one.
+#: If peers start one by one: the seconds until the second peer starts, and between later peers.
 _HEAD_START, _STAGGER = 1.0, 0.2
 
 
 class Version(Protocol):
-    """What a life needs of a `ProgramCode`."""
+    """The parts of `ProgramCode` that `Life` needs."""
 
     reference: str
     settings: Settings
 
     @property
     def files(self) -> NodeSources:
-        """All files."""
+        """All files of the program, including the one with the user's class."""
 
     @property
     def class_name(self) -> str:
@@ -51,11 +51,14 @@ class Version(Protocol):
 
     @property
     def operations(self) -> Sequence[str]:
-        """The kinds of client operations that it handles."""
+        """The kinds of client operation that the program handles."""
 
 
 class Birth(NamedTuple):
-    """How a life begins.  member_list: the variable to read; "*": all that may be one."""
+    """The parameters with which a peer of a program starts or restarts.
+
+    `member_list` names the variable that holds the member list. "*" reports every likely variable.
+    """
 
     peer: int
     size: int
@@ -64,31 +67,34 @@ class Birth(NamedTuple):
     tick_ms: int
     member_list: str
     disk: Disk
-    is_faithful: bool = True  # see `FAITHFUL_SYSTEM` among the rules
+    is_faithful: bool = True  # See `FAITHFUL_SYSTEM` in `scenario.rules`.
 
 
 _TAPE = Tape()
 
 
 def starts_at(version: Version, peer: int) -> float:
-    """Return the second before which the program of a peer does not begin.
+    """Return the earliest time, in seconds, at which the program starts on `peer`.
 
-    People start the members of a group one by one, the introducer first.
+    People start a group's members one by one, the introducer first. With clients, all start at
+    once.
     """
     return 0.0 if version.operations or peer == 1 else _HEAD_START + _STAGGER * (peer - 2)
 
 
 class Life:
-    """A peer from its start to its crash.  Its methods raise `ScenarioError` if no run is possible.
+    """One incarnation of a peer, from its start to its crash.
 
-    digest: of all requests so far, which stands for the state of the peer.
+    Replies come from the `Tape` cache if possible, and a process is started only for a new request.
+    The methods raise `ScenarioError` if the program cannot be run. `digest` is a hash of all
+    requests so far, and so identifies the state of the peer.
     """
 
     def __init__(self, version: Version, birth: Birth) -> None:
         self._version, self._peer = version, birth.peer
         self._process: Process | None = None
-        self._history: list[tuple[bytes, bytes]] = []  # requests and replies
-        self._done = 0  # of these, by the process
+        self._history: list[tuple[bytes, bytes]] = []  # (request, reply) pairs.
+        self._done = 0  # How many of these requests the current process has handled.
         settings, files = version.settings, version.files
         if birth.size > len(settings.hosts):
             raise ScenarioError(
@@ -105,33 +111,37 @@ class Life:
             "file": files.main.rpartition("/")[2], "source": files.modules[files.main],
             "left_out": [one.removeprefix(top) for one in files.listed if not one.endswith("/")],
         }  # fmt: skip
-        if birth.is_faithful:  # the digests of older rules lack this key
+        if birth.is_faithful:  # The digests under older rules do not include this key.
             self._setup["is_faithful"] = True
         self.digest = blake2b(encode((version.reference, self._setup)), digest_size=16).digest()
 
     def turn(
         self, tick: int, skew: int, packets: list[tuple[int, RawPacket]], requests: list[Any]
     ) -> tuple[int | None, list[Step]]:
-        """Run through a tick; return the tick of the next turn, if any, and what has happened.
+        """Run the peer for one tick. Return its next wake-up tick (or None) and the steps it took.
 
-        requests: `(client, operation, arguments)`; client 0 makes it leave, or is `KILL`.
+        Each request is `(client, operation, arguments)`. Client 0 is used for "leave" and `KILL`.
         """
         wake, steps = self._ask((tick, skew, packets, requests))
         return wake, steps
 
     def disk(self) -> Disk:
-        """Return what it has written."""
+        """Return the files that the program has written or deleted."""
         disk: Disk = self._ask(None)
         return disk
 
     def close(self) -> None:
-        """End its process; a further request would start another one."""
+        """Stop the peer's process. A later request that is not cached starts a new one."""
         if self._process:
             self._process.close()
         self._process, self._done = None, 0
 
     def repeat(self, machine: Machine) -> None:
-        """Live it again on another machine, where all addresses in memory differ."""
+        """Replay all requests on another `machine`, where memory addresses differ.
+
+        Raises `ScenarioError` if a reply differs, which means that the program is not
+        deterministic.
+        """
         self.close()
         self._catch_up(machine)
         self.close()
@@ -154,7 +164,7 @@ class Life:
         return answer
 
     def _catch_up(self, machine: Machine | None = None) -> Process:
-        """Return the process, after all requests so far."""
+        """Start the process if necessary, replay the requests it has missed, and return it."""
         if self._process is None:
             version = self._version
             machine = machine or machine_of(version.reference, version.files, version.settings)
@@ -170,7 +180,7 @@ class Life:
         return self._process
 
     def _compare(self, request: Any, *replies: Any) -> None:
-        """Raise `ScenarioError` if two replies to a turn differ in more than what is printed."""
+        """Raise `ScenarioError` if two replies to a turn differ in anything but printed output."""
         if type(replies[1]) is str:
             raise ScenarioError(replies[1])
         first, second = (

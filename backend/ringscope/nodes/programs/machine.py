@@ -1,4 +1,4 @@
-"""The processes of one version of a program: templates, and the peers that are forked from them."""
+"""Manage the processes of a program. Each peer is forked from a *template* Python process."""
 
 import marshal
 import os
@@ -21,9 +21,10 @@ from ringscope.nodes.programs.tape import TapeFile
 from ringscope.system import missing_posix
 
 GUEST = Path(__file__).with_name("guest")
-#: Real seconds that one turn may take.
+#: The maximum wall-clock time of one turn, in seconds.
 PATIENCE = 60
-#: As on real machines, `hash` of a text differs between peers; each seed needs a template.
+#: The number of hash seeds in use. As on real machines, `hash` of a string differs between peers.
+#: Each seed needs its own template process.
 _HASH_SEEDS = 4
 _START = """
 import sys
@@ -39,24 +40,24 @@ main(*{arguments!r})
 
 
 def encode(value: object) -> bytes:
-    """Return a request as it is sent."""
+    """Serialise a request for a peer's process."""
     return marshal.dumps(value, FORMAT)  # type: ignore[arg-type]
 
 
 def check_system(file: str) -> None:
-    """Raise `ScenarioError` if no program can run here."""
+    """Raise `ScenarioError`, naming `file`, if this operating system cannot run programs."""
     if refusal := missing_posix("a program with sockets"):
         raise ScenarioError(f"{file}: {refusal}")
 
 
 def _family(reference: str) -> str:
-    """Return how the folders of a version begin in all processes with the same parent."""
+    """Return the prefix of this version's folder names, which is the same in sibling processes."""
     same = reference, os.getppid(), sys.executable
     return f"ringscope-program-{sha256(repr(same).encode()).hexdigest()[:12]}"
 
 
 def folders_of_siblings(reference: str) -> list[Path]:
-    """Return those of a version's machines in the other workers of this server or search."""
+    """Return the folders that the other worker processes use for this program version."""
     family, top = _family(reference), gettempdir()
     with suppress(OSError):
         names = [one for one in os.listdir(top) if one.startswith(family)]
@@ -65,7 +66,10 @@ def folders_of_siblings(reference: str) -> list[Path]:
 
 
 class Machine:
-    """Has the files in a folder of its own, which ends with it, as all of its processes do."""
+    """Starts the peer processes of one program version, from a temporary copy of its files.
+
+    Closing or garbage-collecting the machine stops its processes and removes the copy.
+    """
 
     def __init__(self, reference: str, sources: NodeSources, settings: Settings) -> None:
         self._root = Path(mkdtemp(prefix=f"{_family(reference)}-{os.getpid()}-")).resolve()
@@ -82,7 +86,7 @@ class Machine:
         """Return a new process for a peer."""
         channel, template = self._template(1 + (peer - 1) % _HASH_SEEDS)
         ours, theirs = socket.socketpair()
-        with theirs, suppress(OSError):  # reading from `ours` will tell
+        with theirs, suppress(OSError):  # A failure shows up when `ours` is read.
             socket.send_fds(channel, [b"."], [theirs.fileno()])
         return Process(ours, self, template)
 
@@ -110,7 +114,7 @@ class Machine:
         return self._templates[seed]
 
     def describe_loss(self, template: "subprocess.Popen[bytes]") -> str:
-        """Return why a peer has not answered."""
+        """Return an error message that explains why a peer's process has not replied."""
         with suppress(subprocess.TimeoutExpired):
             if template.wait(1) == 3:
                 python = self._settings.python
@@ -121,12 +125,13 @@ class Machine:
         )
 
 
-#: By reference and process, those of the last two versions; an older one ends with its last peer.
+#: The machines of the two most recently used versions, by (reference, process id). An older machine
+#: is closed when its last peer is gone.
 _MACHINES: dict[tuple[str, int], Machine] = {}
 
 
 def machine_of(reference: str, sources: NodeSources, settings: Settings) -> Machine:
-    """Return the machine of a version."""
+    """Return the cached `Machine` for a program version, creating it if necessary."""
     key = reference, os.getpid()
     machine = _MACHINES.pop(key) if key in _MACHINES else Machine(reference, sources, settings)
     _MACHINES[key] = machine
@@ -136,7 +141,7 @@ def machine_of(reference: str, sources: NodeSources, settings: Settings) -> Mach
 
 
 class Process:
-    """A peer.  It ends as in a power cut when it is closed or forgotten."""
+    """The process of one peer. Closing or garbage-collecting this ends it like a power cut."""
 
     def __init__(
         self, pipe: socket.socket, machine: Machine, template: "subprocess.Popen[bytes]"
@@ -146,7 +151,7 @@ class Process:
         pipe.settimeout(2 * PATIENCE)
 
     def ask(self, request: bytes) -> bytes:
-        """Return the reply to a request; raises `ScenarioError` if the process is lost."""
+        """Send a request and return the reply. Raise `ScenarioError` if none arrives."""
         try:
             self._pipe.sendall(len(request).to_bytes(4, "big") + request)
             data = bytearray()
@@ -160,7 +165,7 @@ class Process:
 
 
 def _hang_up(pipe: socket.socket, owner: int) -> None:
-    if os.getpid() == owner:  # a forked worker may have the pipe open, too
+    if os.getpid() == owner:  # A forked worker may also have the pipe open.
         with suppress(OSError):
             pipe.shutdown(socket.SHUT_RDWR)
     pipe.close()

@@ -1,4 +1,4 @@
-"""A packet of UDP or TCP as a message of EmulNet."""
+"""Wrap a program's UDP or TCP packet as an EmulNet message."""
 
 import re
 from typing import Any
@@ -6,9 +6,9 @@ from typing import Any
 from ringscope.nodes.programs.life import RawPacket
 from ringscope.nodes.values import NodeMessage, shorten
 
-#: The kind of a packet that only confirms, which explanations leave out.
+#: The kind of a packet that is only an acknowledgement. Explanations omit these.
 BARE_ACK = "tcp-ack"
-#: The value of a field such as `"type"`, in JSON or in a pickle; else a word at the beginning.
+#: Matches the value of a field such as `"type"` in JSON or in a pickle, or else a leading word.
 _KIND = re.compile(
     rb"(?is).*?(?:type|kind|cmd|command|action)(?:['\"]: ?['\"]|\x94\x8c.)([a-z][a-z_-]{1,19})"
     rb"|\W{0,2}([a-z][a-z_]{2,19})(?![\w.-])"
@@ -16,7 +16,7 @@ _KIND = re.compile(
 
 
 def kind_of(raw: RawPacket) -> str:
-    """Return the name of a packet in faults and on the page."""
+    """Return a packet's message kind, such as "tcp-ack". For UDP, guess it from the data."""
     protocol, _, _, data, _ = raw
     if protocol == "refused":
         return "udp-refused"
@@ -27,7 +27,10 @@ def kind_of(raw: RawPacket) -> str:
 
 
 class Packet(NodeMessage):
-    """raw: as the peers know it; place: the line that has sent it, if any."""
+    """A UDP or TCP packet of a program, as a message on the simulated network.
+
+    `raw` is the packet as the peers see it. `place` is the "file:line" that sent it, or "".
+    """
 
     __slots__ = ("place", "raw")
 
@@ -36,15 +39,15 @@ class Packet(NodeMessage):
         self.raw, self.place = raw, place
 
     def fields(self) -> dict[str, Any]:
-        """Return its ports and its data."""
+        """Return the packet's source port, destination port and data."""
         return {"from_port": self.raw[1], "port": self.raw[2], "data": self.body}
 
     def details(self) -> str:
-        """Return it like `text`, with its ports and more of its data."""
+        """Format the packet like `text`, but with its ports and more of its data."""
         return self._text(f"port {self.raw[1]} to {self.raw[2]}: {self._data(400)}".strip(": "))
 
     def text(self) -> str:
-        """Return it as in `ping(PING 7, sent by node.py:88)`."""
+        """Format the packet briefly, as in `ping(PING 7, sent by node.py:88)`."""
         return self._text(shorten(self._data(60)))
 
     def _text(self, content: str) -> str:

@@ -1,4 +1,4 @@
-"""`Program`, the base class with which an ordinary Python program becomes the peers."""
+"""`Program`, the base class for running an ordinary Python program as the peers."""
 
 from collections.abc import Mapping, Sequence
 from typing import Any, ClassVar
@@ -8,48 +8,62 @@ from ringscope.nodes.programs.code import ProgramCode
 
 
 class Program(Node):
-    """A program with sockets, threads and a clock, which each peer runs with its source unchanged.
+    """Runs an ordinary program, with sockets, threads and a clock, unchanged on every peer.
 
-    The class says how to start it.  Its methods run inside the peer, and are all optional:
+    The attributes of your subclass say how to start the program. You may also define these methods,
+    which run inside the peer:
 
-    - `prepare(self)`: before the program starts, as for stand-ins.
-    - `view(self)`: returns a dict, whose entries become the attributes that the page shows and
-      invariants read.  `members` and `suspects` among them are its member list.  It is called
-      whenever a thread has run, and its exceptions are ignored until it has first worked.
-    - `leave(self)`: by `LEAVE`, instead of typing `leaves`.
-    - each operation of the `workload`, without `client`.  It may wait or be `async`, and returns
-      the answer or calls `self.refuse()`.  After an exception the outcome is unknown.
+    - `prepare(self)` is called before the program starts, for example to replace unsupported calls.
+    - `view(self)` returns a dict. Its entries become the attributes that the dashboard shows and
+      invariants read. The entries `members` and `suspects` form the member list. It is called
+      whenever a thread has run. Its exceptions are ignored until it has succeeded once.
+    - `leave(self)` is called on a `LEAVE` action, instead of typing the lines in `leaves`.
+    - A method for each operation of the `workload`, without the `client` parameter. It may block or
+      be `async`. It returns the answer or calls `self.refuse()`. If it raises an exception, the
+      outcome of the operation is unknown.
 
-    They have `main`, the program's module; `find("Class")`, its object of that class; `type(text)`;
-    `id`, `peers`, `host`, `ip` and `port`; and `host_of`, `ip_of` and `port_of` for other peers.
-    Invariants, `assumes`, `properties`, `tolerates` and `uses_disk` are as for a `Node`.
-    `keeps_members = False` says that it is no failure detector, whatever lists of peers it has.
+    These methods can use the following on `self`:
 
-    Peer 1 starts first, and the others after a second, 0.2 s apart; with a `workload`, all start at
-    once.  A member list counts from half a second after the last line of `types` until the peer
-    leaves, since joining and leaving may empty it.  An entry with `alive: False` or a word such as
-    "failed" is no member, and one with "suspect" is suspected.
+    - `main` is the program's main module, and `find("Class")` returns its instance of that class.
+    - `type(text)` types a line at the program's prompt.
+    - `id`, `host`, `ip` and `port` describe this peer, and `peers` lists the numbers of all peers.
+    - `host_of`, `ip_of` and `port_of` return the same details for another peer.
+
+    Invariants, `assumes`, `properties`, `tolerates` and `uses_disk` work as they do for a `Node`.
+    Set `keeps_members = False` if the program is not a failure detector, even if it has lists of
+    peers.
+
+    Peer 1 starts first. The others follow after one second, 0.2 s apart. With a `workload`, all
+    peers start at once.
+
+    Joining and leaving may empty a member list. The list is therefore only used from half a second
+    after the last line of `types` until the peer leaves. An entry with `alive: False` or with a
+    word such as "failed" is not a member. An entry with the word "suspect" is a suspected member.
 
     Attributes:
-        folder: The program's folder, from that of this file.  Each peer works in a copy.
-        command: What follows `python` there; `a.py & b.py` starts both on one peer.  Like `types`
-            and `leaves` it may have `{n}`, `{host}`, `{ip}` and `{port}`, or be a method.
-        hosts, ips: The names and addresses of the peers: a list, or a text with `{n}`.  A name
-            finds its peer with any domain.
-        ports: For peers that share `localhost`, the port of each, or several of each in a tuple.
-            A port at a fixed distance from the peer's own, such as `port + 1000`, needs no entry.
-        types, leaves: The lines that are typed at its prompt after its start, and by `LEAVE`.
-            They come half a second apart.  A peer has 3 s to leave; without `leaves` it is killed.
-        environment: Its environment variables, whose values are like `command`.  It gets none of
-            the user's.
-        member_list: The name of the variable with its member list, if the guess is wrong.
-        detects_within: The seconds in which one list, and all, have to drop a crashed peer, as in
-            `5, 10`; one number stands for both.  To suspect the peer is not enough, and a missed
-            bound fails the run even if the lists become right later.
-        libraries: Further folders to import from.
-        python: The interpreter, if not that of Ringscope; it needs greenlet.
-        tick_ms: The milliseconds of a tick, which is the longest that a message usually takes.
-            Without it a tick has 100, or 10 if the program works only then.
+        folder: The program's folder, relative to the file with this class. Each peer gets a copy.
+        command: The arguments for `python` in that folder. `a.py & b.py` starts both scripts on the
+            same peer. Like `types` and `leaves`, it may contain `{n}`, `{host}`, `{ip}` and
+            `{port}`, or be a method that returns the text.
+        hosts: The host names of the peers, as a list or as a string with `{n}`. The domain is
+            ignored when a name is resolved.
+        ips: The IP addresses of the peers, as a list or as a string with `{n}`.
+        ports: If the peers share `localhost`, the port of each peer, or a tuple of ports for each.
+            You need not list a port at a fixed offset from the peer's own, such as `port + 1000`.
+        types: The lines to type at the program's prompt after it starts, half a second apart.
+        leaves: The lines to type on a `LEAVE` action, half a second apart. The peer then has 3 s to
+            leave. Without `leaves` or a `leave` method, it is killed.
+        environment: The program's environment variables. Their values may contain the same
+            placeholders as `command`. Your own environment is not passed on.
+        member_list: The name of the variable with the member list, if Ringscope guesses wrongly.
+        detects_within: The seconds within which the first peer, and all peers, must remove a
+            crashed peer from their lists, as in `5, 10`. A single number sets both. Suspecting the
+            peer is not enough. A missed deadline fails the run even if the lists become correct
+            later.
+        libraries: Additional folders to import from.
+        python: The Python interpreter to use instead of Ringscope's. It must have greenlet.
+        tick_ms: The length of a tick in milliseconds. A message usually takes at most one tick. The
+            default is 100, or 10 if the program only works with that.
     """
 
     folder: ClassVar[str]

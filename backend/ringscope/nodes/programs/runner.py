@@ -1,4 +1,4 @@
-"""Runs one peer of a program: gives its life packets and clients, and reports what it does."""
+"""Run one peer of a program: pass it packets and client requests, and emit what it does."""
 
 from collections.abc import Sequence
 from typing import Any, cast
@@ -15,14 +15,15 @@ from ringscope.nodes.values import without_addresses
 from ringscope.protocol.ring import Ring
 from ringscope.protocol.store.coordinator import NEVER
 
-#: Seconds that a program has for leaving, unless it ends sooner.
+#: The seconds that a program gets to leave the group, unless it exits sooner.
 _LEAVING = 3
 
 
 class ProgramRunner(NodeRunner):
-    """The `node` only has the entries of the program's view, and `is_running` once these are known.
+    """Runs one peer of a `Program`, whose code executes in a separate process.
 
-    files: those that it starts with, as its `Life` has them.
+    `node` only mirrors the program's `view` and member list. `is_running` becomes True when the
+    first view arrives. `files` is the disk with which the program starts.
     """
 
     def __init__(self, host: Any, peer: int) -> None:
@@ -30,7 +31,7 @@ class ProgramRunner(NodeRunner):
         self._program, self._life = cast(ProgramCode, host.code), cast(Life | None, None)
         self._environment, self.files = host, dict[str, Any]()
         self._asked: list[tuple[int, str, list[Any]]] = []
-        self._wake, self._line = NEVER, ""  # what is printed of the current line
+        self._wake, self._line = NEVER, ""  # `_line` is the unfinished line of output.
         self._leaves_until: int | None = None
         self._has_ended = self._is_killed = False
         self.node.members, self.node.peers = set(), [*host.peers]
@@ -38,17 +39,17 @@ class ProgramRunner(NodeRunner):
 
     @property
     def disk(self) -> dict[str, Any]:
-        """The files that it has written."""
+        """The files that the program has written, by path. A deleted file maps to None."""
         return dict(self._life.disk()) if self._life else self.files
 
     @property
     def is_idle(self) -> bool:
-        """Whether it has had its time for leaving."""
+        """Whether the program has exited, or has no time left in which to finish leaving."""
         return self._has_ended or self._now >= (self._leaves_until or 0)
 
     @property
     def is_ending(self) -> bool:
-        """Whether the program has ended by itself, or leaves."""
+        """Whether the program has exited by itself or has been asked to leave."""
         return self._has_ended or self._leaves_until is not None
 
     def state_for_hash(self) -> object:
@@ -56,25 +57,25 @@ class ProgramRunner(NodeRunner):
         return self._life and self._life.digest.hex()
 
     def restore_from_disk(self, now: int, disk: dict[str, Any]) -> None:
-        """Give the program the files of its last crash."""
+        """Give the program the files that it had when the peer last crashed."""
         self.files = disk
 
     def leave(self, now: int, deadline: int) -> None:
-        """Tell the program in its next turn that it leaves."""
+        """Ask the program to leave the group in its next turn."""
         says_goodbye = any(self._program.members.get(one) for one in ("leave", "leaves"))
         self._leaves_until = now + self._program.ticks(_LEAVING * says_goodbye)
         self._request("leave")
 
     def kill(self) -> None:
-        """End the program; from its next turn on only its machine acts."""
+        """Kill the program in its next turn. Its simulated machine keeps answering packets."""
         self._is_killed, self._asked, self._leaves_until = True, [KILL], None
 
     def is_overdue(self, now: int) -> bool:
-        """Return whether a peer that got no turn in this tick has a thread that is due."""
+        """Return whether a thread of the program was due to wake up by tick `now`."""
         return self._wake <= now
 
     def close(self) -> None:
-        """End its process."""
+        """Stop the peer's operating system process."""
         if self._life:
             self._life.close()
 
@@ -82,7 +83,7 @@ class ProgramRunner(NodeRunner):
         self._asked.append((transaction, name, [*arguments[1:]]))
 
     def turn(self, now: int, inbox: Sequence[Envelope[Any]], ring: Ring | None) -> int:
-        """Let the program run through this tick; return the tick of its next turn."""
+        """Run the program for this tick. Return the next tick in which it needs a turn."""
         host, pace = self._environment, self._program.pace
         self._now, self.node.now = now, host.clock(self._peer)
         if self._life is None:
@@ -107,7 +108,7 @@ class ProgramRunner(NodeRunner):
     def _take_step(
         self, step: Step, handled: Envelope[Packet] | None, asked: Sequence[Any]
     ) -> list[Envelope[Packet]]:
-        """Carry out the records of a step; return what it has sent."""
+        """Turn the records of one step into messages and events. Return the packets sent."""
         cause, number, _, records = step
         host, now, peer, sent = self._environment, self._now, self._peer, []
         transaction = handled[2].transaction if handled else number if cause == "client" else 0
@@ -115,7 +116,8 @@ class ProgramRunner(NodeRunner):
         for record in records:
             match record:
                 case "sent", target, raw, place if target in host.peers:
-                    line = "" if self._is_killed else place  # that has opened the connection
+                    # After a kill, `place` is only the line that opened the connection.
+                    line = "" if self._is_killed else place
                     sent.append((peer, target, Packet(raw, line, self._transaction)))
                     host.post(sent[-1])
                     host.bytes_sent += len(raw[3])
@@ -147,7 +149,7 @@ class ProgramRunner(NodeRunner):
         return sent
 
     def _show(self, view: dict[Any, Any]) -> None:
-        """Make the entries of a view the attributes of the node."""
+        """Copy the entries of `view` to the node's attributes, and delete those that are gone."""
         shown = {str(name): one for name, one in view.items() if name not in Node.__slots__}
         for name in self._shown - {*shown}:
             del vars(self.node)[name]

@@ -1,4 +1,4 @@
-"""What a class derived from `Program` says about its program, checked."""
+"""Read and validate the settings in a user's `Program` subclass."""
 
 import os
 import re
@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.intake.values import suggest
 
-#: Each peer is a process with a pipe, and macOS lets a process open 256 files.
+#: The maximum number of peers. Each needs a pipe, and macOS allows 256 open files per process.
 MAX_PEERS = 50
 _NAMES = (
     "folder", "command", "hosts", "ips", "ports", "types", "leaves", "environment", "member_list",
@@ -22,12 +22,16 @@ _ADDRESS = re.compile(r"(?!127\.)\d{1,3}(\.\d{1,3}){3}")
 
 
 class Settings(NamedTuple):
-    """See `Program`.  hosts, ips, ports: by peer, for as many as there can be; ports may be none.
+    """The validated settings of a `Program` subclass. See `Program` for their meaning.
 
-    folders: the program's, then its libraries, as they are written; tick_ms: None if not given.
-    scripts: the files of Python that the command names, as far as that shows without a peer.
-    detects_within: the seconds for the first list and for all, if they are given.
-    bounds_errors: by attribute, why it cannot be used as `detects_within`.
+    Attributes:
+        folders: The program's folder, followed by its libraries, as written in the class.
+        hosts: One host name for each possible peer. `ips` and `ports` are indexed the same way, but
+            `ports` is empty unless the peers share localhost.
+        tick_ms: The length of a tick in milliseconds, or None if the class does not set it.
+        scripts: The Python files that `command` names, as far as is known without running it.
+        detects_within: The seconds until the first peer and all peers must drop a crashed peer.
+        bounds_errors: Error messages by attribute, for an invalid or misspelt `detects_within`.
     """
 
     folders: Sequence[str]
@@ -43,7 +47,7 @@ class Settings(NamedTuple):
 
 
 def settings_of(file: str, members: Mapping[str, Any]) -> Settings:
-    """Return the settings among the `members` of a class; raises `ScenarioError` at a mistake."""
+    """Read the settings from the `members` of a class. Raise `ScenarioError` if one is invalid."""
     try:
         return _settings(members)
     except ValueError as error:
@@ -92,7 +96,7 @@ def _settings(members: Mapping[str, Any]) -> Settings:
 
 
 def _misspelt(members: Mapping[str, Any]) -> Iterator[tuple[str, str, str]]:
-    """Yield each attribute that looks like a setting, the name of that setting, and the error."""
+    """Yield (attribute, intended setting, error message) for each misspelt setting."""
     known = {*_NAMES, "properties", "tolerates", "workload", "view", "prepare", "leave"}
     for name in (one for one in members if one not in known and not isfunction(members[one])):
         meant = name.islower() and suggest(name, _NAMES, _MEANT)

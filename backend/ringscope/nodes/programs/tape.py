@@ -1,8 +1,9 @@
-"""The tape, which remembers the replies of peers.
+"""The *tape* is a cache of the replies of program peers.
 
-A peer's reply depends only on the requests of its life so far.  So all runs share one tape, and a
-process starts only where a run goes beyond it: looking at an earlier tick needs none.  A server
-plays a run in one worker and looks back in others, so workers read each other's replies from files.
+A peer's reply depends only on the requests that it has received since it started. All runs can
+therefore share one tape, and a process is needed only when a run goes beyond it. Viewing an earlier
+tick needs no process. A server executes a run in one worker and inspects past ticks in others, so
+the workers also read each other's replies from files.
 """
 
 import os
@@ -13,23 +14,23 @@ from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 
-#: Bytes of replies that are remembered, that each one costs besides its own, and of a file.
+#: In bytes: the capacity of the tape in memory, the overhead per reply, and the capacity of a file.
 _ROOM, _OVERHEAD, _FILE_ROOM = 100_000_000, 200, 20_000_000
-#: Before each reply in a file: its key and its length.
+#: The header of each reply in a file: its key and its length.
 _HEAD = struct.Struct("16sI")
 _FILE = "tape"
 
 
 class Tape:
-    """Replies by the digest of all requests up to theirs; the oldest ones are forgotten."""
+    """A size-limited cache of replies, keyed by the digest of all of a peer's requests so far."""
 
     def __init__(self) -> None:
         self.replies: OrderedDict[bytes, bytes] = OrderedDict()
         self._size = 0
-        self._read: dict[Path, int] = {}  # by folder, the bytes of its file
+        self._read: dict[Path, int] = {}  # How many bytes of each folder's file were read.
 
     def add(self, key: bytes, reply: bytes) -> None:
-        """Remember a reply, unless one is known."""
+        """Store a reply unless its key is present, and evict old replies if the cache is full."""
         if key not in self.replies:
             self.replies[key] = reply
             self._size += len(reply) + _OVERHEAD
@@ -37,7 +38,7 @@ class Tape:
             self._size -= len(self.replies.popitem(last=False)[1]) + _OVERHEAD
 
     def read(self, folders: Iterable[Path]) -> None:
-        """Add what is new in the `TapeFile` of each folder, which may be half written or gone."""
+        """Load new replies from each folder's `TapeFile`, which may be incomplete or missing."""
         for folder in folders:
             with suppress(OSError), open(folder / _FILE, "rb") as file:
                 if os.fstat(file.fileno()).st_uid != os.geteuid():
@@ -52,16 +53,16 @@ class Tape:
 
 
 class TapeFile:
-    """The first replies of a machine, in its folder, for other processes."""
+    """A size-limited file in a `Machine`'s folder that shares replies with other processes."""
 
     def __init__(self, folder: Path) -> None:
         self._fd, self._room = os.open(folder / _FILE, os.O_WRONLY | os.O_CREAT, 0o600), _FILE_ROOM
         weakref.finalize(self, os.close, self._fd)
 
     def add(self, key: bytes, reply: bytes) -> None:
-        """Append a reply, if there is room."""
+        """Append a reply. Once a reply does not fit or a write fails, nothing more is written."""
         entry = _HEAD.pack(key, len(reply)) + reply
-        left, self._room = self._room - len(entry), 0  # nothing may follow a part of a reply
+        left, self._room = self._room - len(entry), 0  # Nothing may follow a partly written reply.
         with suppress(OSError):
             if left >= 0 and os.write(self._fd, entry) == len(entry):
                 self._room = left

@@ -1,6 +1,7 @@
-"""Measures the pace of a program on a perfect network, so that it is judged by its own times.
+"""Measure a program's timing on a fault-free network, so that its deadlines fit its own speed.
 
-The trial also chooses the member list, and shows mistakes in the user's class before any run.
+This *trial* also identifies the variable that holds the member list, and reveals mistakes in the
+user's class before any real run.
 """
 
 from collections import Counter, defaultdict
@@ -19,28 +20,33 @@ from ringscope.nodes.programs.machine import Machine
 from ringscope.nodes.programs.packet import kind_of
 from ringscope.time_limit import check_time
 
-#: The operations of clients, each with its arguments.
+#: A stream of client operations, as (name, arguments) pairs.
 Calls: TypeAlias = Iterator[tuple[str, list[Any]]]
 
-#: The milliseconds of a tick: the usual ones, and those for a program with short timeouts.
+#: The length of a tick in milliseconds: by default, and for a program with short timeouts.
 USUAL_TICK, SHORT_TICK = 100, 10
-#: Seconds for forming a group or answering clients, for noticing a crash, and without any change.
+#: In seconds: the time allowed to form a group or answer clients, the time allowed to detect a
+#: crash, and the time without changes after which the group counts as settled.
 _SETTLING, _DETECTING, _QUIET = 30, 60, 4
-#: The seed of a scenario without one, whose first ticks the tape then knows.
+#: The default seed of scenarios. Using it puts the first ticks of their runs on the tape.
 _SEED = 425
 
 
 class Pace(msgspec.Struct, frozen=True):
-    """What a trial has shown; times are in ticks, and None if that did not happen.
+    """The results of a trial run. A duration is in ticks, or None if the event did not happen.
 
-    settled: from the start until all lists were complete, or all peers answered clients.
-    detected: from a crash until no list had that peer; answered: the longest that a client waited.
-    member_list: the variable with the list, "view" if that method gives it; empty: there is none.
-    is_steady: no list lost a live member; kinds: of its packets.
-    error: the first exception that ended a thread, after its place, if clients went unanswered.
-    has_connections: it has used a socket that would notice a killed peer.
-    needs_kill: its list has kept a peer without power, but has dropped a killed one.
-    refusal: why the program gets no verdict under the newest rules; empty if it gets one.
+    Attributes:
+        settled: The time until all member lists were complete, or all peers had answered a client.
+        detected: The time from a crash until no member list contained the crashed peer.
+        answered: The longest time that a client waited for an answer.
+        member_list: The variable that holds the list, "view" if that method returns it, or "".
+        is_steady: Whether no list dropped a live member after all peers had started.
+        kinds: The kinds of packet that were sent.
+        error: The location and text of the first exception that ended a thread. It is only set if
+            some kind of operation was never answered.
+        has_connections: Whether the program used a socket that would notice a killed peer.
+        needs_kill: Whether the lists dropped a killed peer, but kept a peer that lost power.
+        refusal: Why the program gets no verdict under the newest rules, or "" if it gets one.
     """
 
     tick_ms: int
@@ -59,14 +65,18 @@ class Pace(msgspec.Struct, frozen=True):
 def measure(
     version: Version, size: int, member_list: str, calls: Callable[[], Calls], kills: bool
 ) -> Pace:
-    """Return the pace of `size` peers; raises `ScenarioError` if they cannot play.
+    """Run a trial with `size` peers. Raise `ScenarioError` if the program cannot run.
 
-    member_list: as in `Birth`; kills: its crash is no power cut.
+    Args:
+        member_list: The variable that holds the member list, "*" to guess it, or "" for none.
+        kills: If True, the trial crashes a peer by killing its process instead of cutting its
+            power.
     """
     try:
         return _measure(version, size, member_list, calls(), kills, is_faithful=True)
     except ScenarioError as refusal:
-        # Rules before 10 have fewer limits, and their stored runs need a pace to open.
+        # Rules before 10 have fewer limits, and their stored runs cannot be opened without a
+        # `Pace`.
         with suppress(ScenarioError):
             pace = _measure(version, size, member_list, calls(), kills, is_faithful=False)
             return msgspec.structs.replace(pace, refusal=str(refusal))
@@ -96,7 +106,7 @@ def _goes_well(pace: Pace) -> bool:
 
 
 class _Trial:
-    """Peers whose packets all arrive in the next tick."""
+    """Runs the peers of a program on a network that delivers every packet in the next tick."""
 
     def __init__(
         self,
@@ -114,22 +124,26 @@ class _Trial:
             peer: Life(version, Birth(peer, size, _SEED, 0, tick_ms, member_list, {}, is_faithful))
             for peer in self._peers
         }
-        self._wakes: dict[int, int | None] = dict.fromkeys(self._peers, 0)  # of running peers
+        # The next wake-up tick of each running peer.
+        self._wakes: dict[int, int | None] = dict.fromkeys(self._peers, 0)
         self._inboxes: dict[int, list[tuple[int, RawPacket]]] = {}
         self._kinds: dict[str, None] = {}
-        self._last_words: dict[int, str] = defaultdict(str)  # printed, or an exception
-        self._view_error: str | None = ""  # None: `view` has worked
-        self._lists: dict[str, dict[int, set[int]]] = defaultdict(dict)  # by name and peer
-        self._complete: dict[str, int] = {}  # by name, the tick since which all have listed all
+        self._last_words: dict[int, str] = defaultdict(str)  # Each peer's most recent output.
+        self._view_error: str | None = ""  # None once `view` has succeeded.
+        self._lists: dict[str, dict[int, set[int]]] = defaultdict(dict)  # By variable and peer.
+        # For each variable, the first tick in which every peer listed all peers.
+        self._complete: dict[str, int] = {}
         self._unsteady: set[str] = set()
-        self._losses = Counter[str]()  # of live members, also while peers join
-        self._growing: set[str] = set()  # so they are no constants
-        self._grown = 0  # the tick in which an incomplete list last got a member
-        self._clients: list[tuple[int, int, str]] = []  # tick, peer and operation
-        self._waited: dict[int, int] = {}  # by client that was answered
-        self._mistakes: dict[str, str] = {}  # by operation, its exception in the user's class
+        # How often each variable dropped a member, even during start-up.
+        self._losses = Counter[str]()
+        self._growing: set[str] = set()  # Variables that grew, and so are not constants.
+        self._grown = 0  # The last tick in which an incomplete list gained a member.
+        self._clients: list[tuple[int, int, str]] = []  # (tick, peer, operation) per client.
+        self._waited: dict[int, int] = {}  # The ticks that each answered client waited.
+        self._mistakes: dict[str, str] = {}  # Exceptions in the user's class, by operation.
         self._error, self._has_connections = "", False
-        self._limit = ""  # the first one that a peer has met and gone on after, with its line
+        # The first limit of Ringscope that a peer hit and survived, with its line.
+        self._limit = ""
 
     def close(self) -> None:
         for life in self._lives.values():
@@ -139,7 +153,11 @@ class _Trial:
         return ceil(seconds * 1000 / self._tick_ms)
 
     def play(self, kills: bool, gives_up: bool = False) -> Pace:
-        """Return the pace; gives_up: only if all goes well without a crash."""
+        """Let the group form, crash a peer, and return the measurements.
+
+        If `gives_up` is True, a program without clients gets an empty `Pace` unless one of its
+        lists was complete and steady before the crash.
+        """
         started = self._ticks(starts_at(self._version, len(self._peers)))
         quiet, limit = self._ticks(_QUIET), started + self._ticks(_SETTLING)
         while self._now < limit and not self._has_settled(started, quiet):
@@ -167,17 +185,17 @@ class _Trial:
         return pace
 
     def find_harmful_limit(self, pace: Pace) -> str:
-        """Return a limit that the program has met, if its peers did not work together after it.
+        """Return the message of a Ringscope limit that seems to have broken the program, or "".
 
-        A program may catch the exception and use something else, or it may only hide the
-        exception.  In the second case a verdict would blame it for a limit of Ringscope.
+        A program may catch the exception and fall back to something else, or it may only hide the
+        exception. In the second case, a verdict would blame the program for a limit of Ringscope.
         """
         has_job = self._has_clients or pace.member_list or self._member_list not in ("", "*")
         is_silent = len(self._peers) > 1 and not pace.kinds
         return self._limit if is_silent or (has_job and pace.settled is None) else ""
 
     def repeat(self) -> None:
-        """Raise `ScenarioError` unless two peers live the same life again."""
+        """Replay peers 1 and 5 in new processes. Raise `ScenarioError` if a reply differs."""
         version = self._version
         with closing(Machine(version.reference, version.files, version.settings)) as machine:
             for peer in self._peers[:5:4]:
@@ -191,17 +209,18 @@ class _Trial:
             return settled is not None and not self._unanswered() and self._now > settled + quiet
         named = [*filter(self._is_named, self._lists)]
         is_formed = any(one in self._complete for one in named or self._lists)
-        is_formed |= not (self._lists or self._member_list or self._view_error)  # none is to come
+        # No member list is expected.
+        is_formed |= not (self._lists or self._member_list or self._view_error)
         return is_formed and self._now > self._grown + quiet
 
     def _is_named(self, name: str) -> bool:
-        """Return whether the user or its name says that a variable is the member list."""
+        """Return whether the user declared the member list, or the variable's name suggests it."""
         return (
             name == "view" or "member" in name.lower() or bool(self._version.settings.member_list)
         )
 
     def _is_copy(self, name: str) -> bool:
-        """Return whether a variable of a function may well have what a message has brought."""
+        """Return whether `name` is a local variable that probably just holds a received list."""
         has_better = any(self._is_named(one) and not one.endswith(LOCAL) for one in self._complete)
         is_doubtful = name in self._losses and not self._version.settings.member_list
         return name.endswith(LOCAL) and (has_better or is_doubtful)
@@ -211,13 +230,13 @@ class _Trial:
         return name != "view", name not in self._complete, *doubts, self._losses[name]
 
     def _crash(self, names: list[str], victim: int, kills: bool) -> dict[str, int]:
-        """Crash a peer, and return by list how long it took until all had dropped that peer."""
+        """Crash `victim`, and map each list variable to the ticks until all peers dropped it."""
         since, detected, requests = self._now, dict[str, int](), [(victim, KILL)] * kills
         if not kills:
             self._wakes.pop(victim, None)
         names = [one for one in names if one not in self._unsteady or self._is_named(one)]
         unsteady = {*self._unsteady}
-        # Any other variable may well be a constant.
+        # Wait less for other variables, because they may be constants.
         end = since + self._ticks(_DETECTING if any(map(self._is_named, names)) else _SETTLING)
         while names and names[0] not in detected and self._now < end:
             self._step(requests if self._now == since else [])
@@ -231,14 +250,14 @@ class _Trial:
     # --- clients --------------------------------------------------------------------------------
 
     def _requests(self) -> Iterator[tuple[int, tuple[int, str, list[Any]]]]:
-        """Yield a client for each peer, once a second."""
+        """Once per simulated second, yield a (peer, request) pair for each running peer."""
         for peer in self._wakes if self._has_clients and self._now % self._ticks(1) == 0 else ():
             kind, arguments = next(self._calls)
             self._clients.append((self._now, peer, kind))
             yield peer, (len(self._clients), kind, arguments)
 
     def _service(self) -> tuple[int | None, int | None]:
-        """Return since when all peers have answered, and the longest wait of a later client."""
+        """Return the tick by which every peer had answered a client, and the longest later wait."""
         first: dict[int, int] = {}
         for client, waited in self._waited.items():
             tick, peer, _ = self._clients[client - 1]
@@ -251,13 +270,13 @@ class _Trial:
         return since if len(first) == len(self._peers) else None, longest
 
     def _unanswered(self) -> set[str]:
-        """Return the operations that have never succeeded."""
+        """Return the kinds of operation that have never been answered."""
         return {*self._version.operations} - {self._clients[one - 1][2] for one in self._waited}
 
     def check_operations(self) -> None:
-        """Raise `ScenarioError` if a method of the user's class has only ever raised exceptions.
+        """Raise `ScenarioError` if an operation raised in the user's class and was never answered.
 
-        Once a thread of the program has died, that is the likelier cause.
+        This is skipped if a thread of the program has died, since that is the more likely cause.
         """
         for kind, mistake in self._mistakes.items():
             if kind in self._unanswered() and not self._error:
@@ -293,7 +312,7 @@ class _Trial:
             case "sent", target, raw, _:
                 self._inboxes[target].append((peer, raw))
                 self._kinds[kind_of(raw)] = None
-                self._has_connections |= bool(raw[4])  # only those have a header
+                self._has_connections |= bool(raw[4])  # Only packets of connections have a header.
             case "printed", text:
                 self._last_words[peer] = (self._last_words[peer] + text)[-400:]
             case "observed", kind, where, sentence:
