@@ -56,12 +56,12 @@ class Assumptions:
     @property
     def declared(self) -> list[str]:
         """The names of the assumptions that differ from their defaults."""
-        return [one.name for one in fields(self) if getattr(self, one.name) != one.default]
+        return [field.name for field in fields(self) if getattr(self, field.name) != field.default]
 
     def without(self, names: Collection[str]) -> "Assumptions":
         """Return a copy in which the named assumptions are reset to their defaults."""
         dropped: dict[str, Any] = {
-            one.name: one.default for one in fields(self) if one.name in names
+            field.name: field.default for field in fields(self) if field.name in names
         }
         return replace(self, **dropped)
 
@@ -106,7 +106,7 @@ class Assumptions:
 
 
 #: The names of all assumptions, in the order in which messages list them.
-ASSUMPTION_NAMES = tuple(one.name for one in fields(Assumptions))
+ASSUMPTION_NAMES = tuple(field.name for field in fields(Assumptions))
 
 _NEVER = {
     "loss": "no message is lost",
@@ -123,31 +123,31 @@ _NEVER = {
 
 def choose_crash(assumed: Assumptions, peers: int) -> int | None:
     """Return the peer to crash in a default scenario, or None if no peer may crash."""
-    mortal = [peer for peer in range(1, peers + 1) if peer not in assumed.reliable]
-    return mortal[:4][-1] if mortal and assumed.most_crashed(peers) else None
+    candidates = [peer for peer in range(1, peers + 1) if peer not in assumed.reliable]
+    return candidates[:4][-1] if candidates and assumed.most_crashed(peers) else None
 
 
 def _expected(name: str, value: Any) -> str:
     """Describe the valid values of the assumption `name`, or return "" if `value` is valid."""
 
-    def is_from(number: object, least: int) -> bool:
+    def is_int_at_least(number: object, least: int) -> bool:
         return type(number) is int and number >= least
 
     if name in ("loss", "duplication", "reordering", "power_cuts", "restarts", "partial_steps"):
         return "" if type(value) is bool else "False, or True if that may happen"
     if name == "reliable":
         is_list = type(value) in (list, tuple, set, frozenset, range)
-        if is_list and all(is_from(peer, 1) for peer in value):
+        if is_list and all(is_int_at_least(peer, 1) for peer in value):
             return ""
         return "a list of peers that never crash, such as [1] (for channels, write loss=False)"
-    if value is None or is_from(value, 1 if name == "peers" else 0):
+    if value is None or is_int_at_least(value, 1 if name == "peers" else 0):
         return ""
     if name == "crashes":
         return "" if value == "minority" else 'a number of peers such as 0, or "minority"'
     if name != "peers":
         return "a number of ticks such as 0"
-    is_pair = type(value) is tuple and len(value) == 2 and is_from(value[0], 1)
-    if is_pair and (value[1] is None or is_from(value[1], value[0])):
+    is_pair = type(value) is tuple and len(value) == 2 and is_int_at_least(value[0], 1)
+    if is_pair and (value[1] is None or is_int_at_least(value[1], value[0])):
         return ""
     return "a number of peers, or the least and the most as in (3, 7) or (3, None)"
 
@@ -155,7 +155,7 @@ def _expected(name: str, value: Any) -> str:
 def assumptions_of(
     name: str,
     members: Mapping[str, Any],
-    beside: Mapping[str, Any],
+    module_globals: Mapping[str, Any],
     is_used: Callable[[str], bool],
     notes: list[str],
 ) -> Assumptions:
@@ -171,10 +171,14 @@ def assumptions_of(
         is_used: Returns whether the code of the class uses a given name.
         notes: A warning is appended if something looks like a declaration but has no effect.
     """
-    found = [one for one in (members.get("assumes"), *members.values()) if type(one) is Assumptions]
+    found = [
+        value for value in (members.get("assumes"), *members.values()) if type(value) is Assumptions
+    ]
     if found:
         return found[0]
-    if is_used("Assumptions") or any(type(one) is Assumptions for one in beside.values()):
+    if is_used("Assumptions") or any(
+        type(value) is Assumptions for value in module_globals.values()
+    ):
         notes.append(
             f"{name}: its Assumptions declare nothing there; write assumes = rs.Assumptions(...) "
             "in the class, outside its methods"

@@ -15,8 +15,10 @@ _MAX_NUMBER = 2**53
 
 def attributes_of(node: Node) -> dict[str, Any]:
     """Return the user's public attributes of `node`, followed by the entries of its disk."""
-    own = vars(node).items()
-    found = {name: one for name, one in own if name[0].islower() and name not in Node.__slots__}
+    items = vars(node).items()
+    found = {
+        name: value for name, value in items if name[0].islower() and name not in Node.__slots__
+    }
     for key, value in node.disk.items():
         found[f"disk.{key}" if key in found else as_text(key)] = value
     return found
@@ -34,12 +36,12 @@ class AttributeWatcher:
         disk, values = node.disk, node.__dict__.values()
         # Most turns change nothing. This list detects that without converting every value to text.
         fingerprint = [
-            one
-            if type(one) in _SCALARS
-            else len(one)
-            if isinstance(one, _CONTAINERS)
-            else _plain(one)
-            for one in ((*values, *disk, *disk.values()) if disk else values)
+            item
+            if type(item) in _SCALARS
+            else len(item)
+            if isinstance(item, _CONTAINERS)
+            else _plain(item)
+            for item in ((*values, *disk, *disk.values()) if disk else values)
         ]
         if fingerprint == self._fingerprint:
             return {}
@@ -49,7 +51,7 @@ class AttributeWatcher:
             for name, value in attributes_of(node).items()
         }
         gone = {name: None for name in old if name not in new}
-        return {name: one for name, one in new.items() if old.get(name, ...) != one} | gone
+        return {name: value for name, value in new.items() if old.get(name, ...) != value} | gone
 
 
 def _is_container(value: object) -> bool:

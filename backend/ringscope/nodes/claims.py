@@ -65,7 +65,7 @@ class Claim(NamedTuple):
 @lru_cache(maxsize=64)  # Every run calls this.
 def _asked_for(function: Callable[..., object]) -> tuple[str, ...]:
     later = [*signature(function).parameters.values()][1:]
-    needed = (one.name for one in later if one.default is Parameter.empty)
+    needed = (param.name for param in later if param.default is Parameter.empty)
     return tuple(name for name in needed if name in ("paused", "crashed"))
 
 
@@ -90,7 +90,7 @@ def claims_of(
     cls: type[Node],
     members: Mapping[str, Any],
     mentions: Mentions,
-    beside: Mapping[str, Any],
+    module_globals: Mapping[str, Any],
     source: ClassSource,
 ) -> Claims:
     """Collect the invariants and liveness conditions of a node class, and advice on faulty ones.
@@ -99,7 +99,7 @@ def claims_of(
     conditions that were defined outside the class by mistake.
     """
     found: dict[str, list[Claim]] = {"invariant": [], "eventually": []}
-    cures: dict[str, list[str]] = defaultdict(list)
+    fixes: dict[str, list[str]] = defaultdict(list)
     codes, forms, helpers = mentions.codes, list[LivenessForm](), list[str]()
     for name, member in members.items():
         function = getattr(cls, name, None)
@@ -107,7 +107,7 @@ def claims_of(
         if not (isroutine(function) or isinstance(member, property)):
             kind = _kind_by_prefix(name)
             if kind and member is not None and not is_helper:
-                cures[kind].append(f"{name} is not checked; {_form(kind)}")
+                fixes[kind].append(f"{name} is not checked; {_form(kind)}")
             continue
         if not (kind := _meant_as(name, member)):
             continue
@@ -116,29 +116,31 @@ def claims_of(
             if _is_static(member) and _first(function) == "nodes":
                 helpers.append(name)
             continue
-        cure, can_be_false = _cure(kind, name, member, function), can_fail(function, codes, _TRUE)
-        if cure:
+        fix, can_be_false = _cure(kind, name, member, function), can_fail(function, codes, _TRUE)
+        if fix:
             if can_be_false and not is_helper:
-                cures[kind].append(f"{name} is not checked; {cure}")
+                fixes[kind].append(f"{name} is not checked; {fix}")
         elif kind == "invariant" or not is_helper or _first(function) == "nodes":
             claim, flaw = _claim(cls, name), source.find_cure(function)
             if kind == "eventually" and claim.only_asserts and not can_be_false:
-                cures[kind].append(f"{name} {flaw or 'returns nothing; return whether it is true'}")
+                fixes[kind].append(f"{name} {flaw or 'returns nothing; return whether it is true'}")
                 continue
             found[kind].append(claim)
             if kind == "eventually":
                 forms.append(_liveness_form(name))
             if flaw:
-                cures[kind].append(f"{name} {flaw}")
+                fixes[kind].append(f"{name} {flaw}")
             elif not can_fail(function, codes, _TRUE if kind == "invariant" else (True,)):
-                cures[kind].append(f"{name} can never be false; return whether it is true")
-    for name, function in beside.items():
+                fixes[kind].append(f"{name} can never be false; return whether it is true")
+    for name, function in module_globals.items():
         kind = _kind_by_prefix(name)
         is_ignored = kind and not found[kind] and not mentions.has_name(name)
         if is_ignored and isfunction(function) and function.__module__ == cls.__module__:
-            cure = f"move it into the class {cls.__name__}, under @staticmethod"
-            cures[kind].append(f"{name} is not checked; {cure}")
-    flawed = {kind: f"The function {'. The function '.join(some)}." for kind, some in cures.items()}
+            fix = f"move it into the class {cls.__name__}, under @staticmethod"
+            fixes[kind].append(f"{name} is not checked; {fix}")
+    flawed = {
+        kind: f"The function {'. The function '.join(texts)}." for kind, texts in fixes.items()
+    }
     return Claims(found["invariant"], found["eventually"], flawed, forms, helpers)
 
 
@@ -201,7 +203,7 @@ def recovery_of(name: str, members: Mapping[str, Any], notes: list[str]) -> Reco
     An invalid value is ignored, and a warning is appended to `notes`. It is not an error, because a
     node written for release 0.8 may use these names for something else.
     """
-    plain = {key: one for key, one in members.items() if not hasattr(one, "__get__")}
+    plain = {key: value for key, value in members.items() if not hasattr(value, "__get__")}
     tolerates, ticks = plain.get("tolerates", 0), plain.get("recovers_within")
 
     def ignore(key: str, expected: str) -> None:

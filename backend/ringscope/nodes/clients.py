@@ -75,15 +75,15 @@ class NodeClients:
     def end(self, now: int, transaction: int, outcome: Outcome, read: str | None = None) -> None:
         """Emit the outcome of an operation. Do nothing if the operation has already ended."""
         if call := self.pending.pop(transaction, None):
-            one, answers = call.started, call.answers.values()
-            value = call.value if one.writes and not one.request else read
+            op, answers = call.started, call.answers.values()
+            value = call.value if op.writes and not op.request else read
             self._emit(
                 OperationEnded(
-                    now, transaction, one.kind, one.key, value, one.coordinator, outcome,
+                    now, transaction, op.kind, op.key, value, op.coordinator, outcome,
                     sum(answers), len(answers),
                 )
             )  # fmt: skip
-            if outcome == "timeout" and one.kind in self._waiting:
+            if outcome == "timeout" and op.kind in self._waiting:
                 self.late[transaction] = call
 
     def answer_late(self, now: int, transaction: int, outcome: Outcome, value: object) -> None:
@@ -96,7 +96,7 @@ class NodeClients:
 
     def waiting_at(self, peer: int) -> list[int]:
         """Return the transaction numbers of the pending operations that were sent to `peer`."""
-        return [number for number, one in self.pending.items() if one.started.coordinator == peer]
+        return [number for number, call in self.pending.items() if call.started.coordinator == peer]
 
     def expire(self, now: int) -> None:
         """End the operations that have reached the timeout."""

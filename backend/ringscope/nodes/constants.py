@@ -19,7 +19,7 @@ ConstantValue: TypeAlias = bool | int | float | str
 _NAME = lazy_pattern(r"[A-Z][A-Z0-9_]*")
 WORD = lazy_pattern(r"[\w.+-]{1,40}")
 #: The only functions that a formula may call, so that it has the same value in every process.
-_ARITHMETIC = {"__builtins__": {one.__name__: one for one in (abs, float, int, max, min, round)}}
+_ARITHMETIC = {"__builtins__": {func.__name__: func for func in (abs, float, int, max, min, round)}}
 
 
 class Constant(NamedTuple):
@@ -63,10 +63,10 @@ class NodeConstants(dict[str, Constant]):
 
     def only(self, is_wanted: Callable[[Constant], bool]) -> "NodeConstants":
         """Return a copy with only the wanted constants. The copy keeps all formulas."""
-        some = NodeConstants()
-        vars(some).update(vars(self))
-        some.update((name, one) for name, one in self.items() if is_wanted(one))
-        return some
+        subset = NodeConstants()
+        vars(subset).update(vars(self))
+        subset.update((name, constant) for name, constant in self.items() if is_wanted(constant))
+        return subset
 
     @classmethod
     def of(
@@ -86,15 +86,15 @@ class NodeConstants(dict[str, Constant]):
             is_named: Returns whether the methods of the class use a given name.
         """
         self = cls()
-        self._values = {name: one for name, one in members.items() if _NAME.fullmatch(name)}
-        names = [name for name, one in self._values.items() if _is_setting(name, one)]
+        self._values = {name: value for name, value in members.items() if _NAME.fullmatch(name)}
+        names = [name for name, value in self._values.items() if _is_setting(name, value)]
         trees = _parse(texts) if names else {}
         statements = [*_statements(node, trees, texts)]
-        last = {one.target: one for one in statements}
-        formulas = [one for one in statements if one is last[one.target] and self._follow(one)]
-        bypasses = _early_reads([one for one in statements if one not in formulas])
-        read = {name for one in statements for name, _ in _names_at_definition(one.tree)}
-        classes = {one.__name__ for one in node.__mro__}
+        last = {stmt.target: stmt for stmt in statements}
+        formulas = [stmt for stmt in statements if stmt is last[stmt.target] and self._follow(stmt)]
+        bypasses = _early_reads([stmt for stmt in statements if stmt not in formulas])
+        read = {name for stmt in statements for name, _ in _names_at_definition(stmt.tree)}
+        classes = {base.__name__ for base in node.__mro__}
         for file, tree in trees.items():
             for part in ast.walk(tree):
                 match part:
@@ -172,7 +172,7 @@ def _statements(
         for part in ast.walk(tree)
         if isinstance(part, ast.ClassDef)
     }
-    for name in filter(found.__contains__, {one.__name__: one for one in reversed(cls.__mro__)}):
+    for name in filter(found.__contains__, {base.__name__: base for base in reversed(cls.__mro__)}):
         file, definition = found[name]
         lines = texts[file].encode().splitlines()
         for tree in definition.body:
@@ -187,9 +187,9 @@ def _statements(
 def _early_reads(statements: list[_Statement]) -> dict[str, tuple[str, int]]:
     """Map each name that is read at class creation to the file and line of its first read."""
     return {
-        name: (one.file, line)
-        for one in reversed(statements)
-        for name, line in _names_at_definition(one.tree)
+        name: (stmt.file, line)
+        for stmt in reversed(statements)
+        for name, line in _names_at_definition(stmt.tree)
     }
 
 

@@ -9,22 +9,22 @@ from ringscope.nodes.node import Node
 
 def copy_at_crash(node: Node) -> Node:
     """Return a deep copy of `node`. Its runner and any uncopyable values are shared instead."""
-    twin = object.__new__(type(node))
-    known: dict[int, Any] = {id(node): twin, id(node._runner): node._runner}
+    clone = object.__new__(type(node))
+    memo: dict[int, Any] = {id(node): clone, id(node._runner): node._runner}
     for name in Node.__slots__:
         with suppress(AttributeError):  # Some slots are not set until the node starts.
-            setattr(twin, name, _copy(getattr(node, name), known))
-    vars(twin).update({name: _copy(one, known) for name, one in vars(node).items()})
-    return twin
+            setattr(clone, name, _copy(getattr(node, name), memo))
+    vars(clone).update({name: _copy(value, memo) for name, value in vars(node).items()})
+    return clone
 
 
-def _copy(value: Any, known: dict[int, Any]) -> Any:
-    trial = known.copy()  # A failed copy must not leave partial objects in the memo.
+def _copy(value: Any, memo: dict[int, Any]) -> Any:
+    new_memo = memo.copy()  # A failed copy must not leave partial objects in the memo.
     try:
-        copied = deepcopy(value, trial)
+        copied = deepcopy(value, new_memo)
     except Exception:  # A node may hold anything, such as a generator.
         if isinstance(value, dict):
-            return {key: _copy(one, known) for key, one in dict.items(value)}
+            return {key: _copy(item, memo) for key, item in dict.items(value)}
         return value
-    known.update(trial)
+    memo.update(new_memo)
     return copied

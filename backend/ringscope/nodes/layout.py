@@ -76,18 +76,18 @@ class CheckedLayout:
         """Return the position of a key."""
         return self._position("key", key)
 
-    def _ask(self, what: str, *arguments: object) -> int:
-        function = getattr(self._layout, what)
-        whose = f"the position of {what} {arguments[0]!r:.40}"
+    def _ask(self, kind: str, *arguments: object) -> int:
+        function = getattr(self._layout, kind)
+        subject = f"the position of {kind} {arguments[0]!r:.40}"
         try:
             found = function(*arguments)
         except (Exception, SystemExit) as error:
             where, text = self._code.locate(error, function), describe_error(error)
-            raise ScenarioError.in_code(where, f"{whose} is unknown: {text}") from None
+            raise ScenarioError.in_code(where, f"{subject} is unknown: {text}") from None
         if not isinstance(found, Integral) or not 0 <= int(found) < self.size:
             raise ScenarioError.in_code(
                 self._code.locate(Exception(), function),
-                f"{whose} must be a whole number from 0 to {self.size - 1}, found "
+                f"{subject} must be a whole number from 0 to {self.size - 1}, found "
                 + short_text(found)[:60],
             )
         return int(found) * FULL_CIRCLE // self.size

@@ -43,7 +43,9 @@ def look_views(
     """
     if len(runners) > MAX_PEERS:
         return []
-    views = [_view(one, now, len(runners)) if one.is_running else LookView() for one in runners]
+    views = [
+        _view(runner, now, len(runners)) if runner.is_running else LookView() for runner in runners
+    ]
     for peer, runner in (crashed or {}).items():
         views[peer - 1] = LookView(row=_view(runner, now, len(runners)).row)
     return views if any(view != LookView() for view in views) else []
@@ -54,14 +56,14 @@ def _view(runner: NodeRunner, now: int, peers: int) -> LookView:
     calls = sorted(runner.timers, key=lambda call: call.due) if is_detailed else []
     try:
         timers = [
-            TimerView(_call_text(one.handler, one.arguments), one.due - one.since, left)
-            for one in calls[:_MAX_TIMERS]
-            for left in [max(0, one.due - now)]  # A paused peer's timer may be overdue.
+            TimerView(_call_text(call.handler, call.arguments), call.due - call.since, left)
+            for call in calls[:_MAX_TIMERS]
+            for left in [max(0, call.due - now)]  # A paused peer's timer may be overdue.
         ]
         lists = _lists(runner.node) if is_detailed else ()
         if method is None:
-            long = (one for one in timers if one.ticks >= _SHORTEST_ARC)
-            arc = max(long, key=lambda one: one.ticks, default=None)
+            long = (timer for timer in timers if timer.ticks >= _SHORTEST_ARC)
+            arc = max(long, key=lambda timer: timer.ticks, default=None)
             return LookView(arc=arc, timers=timers or (), lists=lists)
         look = method(_stand_in(runner.node, now - runner.last_turn))
         if not isinstance(look, Look):
@@ -72,9 +74,9 @@ def _view(runner: NodeRunner, now: int, peers: int) -> LookView:
             return LookView(label, color, pointers=pointers)
         wanted = _function(look.timer)
         arcs = (
-            TimerView(_call_text(one.handler, ()), one.due - one.since, max(0, one.due - now))
-            for one in calls
-            if _function(one.handler) is wanted
+            TimerView(_call_text(call.handler, ()), call.due - call.since, max(0, call.due - now))
+            for call in calls
+            if _function(call.handler) is wanted
         )
         row = _row(as_text(look.title)[:80], look.cells) if look.title or look.cells else None
         arrows = _arrows(look.arrow, peers)
@@ -103,14 +105,14 @@ def _stand_in(node: Node, idle_ticks: int) -> Node:
     Even reading a `defaultdict` can change it. Without the copy, watching a run could alter the
     run.
     """
-    twin, copies = object.__new__(type(node)), dict[int, Any]()
+    clone, copies = object.__new__(type(node)), dict[int, Any]()
     for name in ("id", "peers", "members", "store", "disk"):
         if hasattr(node, name):
-            object.__setattr__(twin, name, _copied(getattr(node, name), copies))
-    vars(twin).update(_copied(vars(node), copies))
-    twin._runner = twin.random = _OnlyLooking(node._runner)  # type: ignore[assignment]
-    twin.now = node.now + idle_ticks
-    return twin
+            object.__setattr__(clone, name, _copied(getattr(node, name), copies))
+    vars(clone).update(_copied(vars(node), copies))
+    clone._runner = clone.random = _OnlyLooking(node._runner)  # type: ignore[assignment]
+    clone.now = node.now + idle_ticks
+    return clone
 
 
 def _copied(value: Any, copies: dict[int, Any]) -> Any:
@@ -120,8 +122,8 @@ def _copied(value: Any, copies: dict[int, Any]) -> Any:
     if id(value) not in copies:
         new = copies[id(value)] = copy(value)
         entries = new.items() if isinstance(new, dict) else enumerate(new)
-        for key, one in [entry for entry in entries if isinstance(entry[1], _CONTAINERS)]:
-            new[key] = _copied(one, copies)  # type: ignore[index]
+        for key, item in [entry for entry in entries if isinstance(entry[1], _CONTAINERS)]:
+            new[key] = _copied(item, copies)  # type: ignore[index]
     return copies[id(value)]
 
 
@@ -148,9 +150,9 @@ def _function(method: object) -> object:
 
 def _arrows(to: Any, peers: int) -> list[int]:
     targets = [] if to is None else [*to] if isinstance(to, Iterable) else [to]
-    for one in targets:
-        if one not in range(1, peers + 1):
-            raise ValueError(f"an arrow cannot point at {one!r}; peers are 1 to {peers}")
+    for peer in targets:
+        if peer not in range(1, peers + 1):
+            raise ValueError(f"an arrow cannot point at {peer!r}; peers are 1 to {peers}")
     return sorted({*map(int, targets)})
 
 
@@ -159,8 +161,8 @@ def _pointers(to: Any, peers: int) -> dict[int, str]:
     if isinstance(to, str) or not isinstance(to, Iterable):
         raise TypeError(f"pointers takes a list or a dict, found {short_text(to)[:40]}")
     found: dict[int, str] = {}
-    for name, one in to.items() if isinstance(to, Mapping) else (("", one) for one in to):
-        for peer in _arrows(one, peers):
+    for name, target in to.items() if isinstance(to, Mapping) else (("", peer) for peer in to):
+        for peer in _arrows(target, peers):
             found.setdefault(peer, _clip(as_text(name), _CELL_WIDTH))
     return found
 
@@ -174,8 +176,10 @@ def _call_text(method: object, arguments: Sequence[object]) -> str:
 
 
 def _lists(node: Node) -> Sequence[RowView]:
-    found = ((name, one) for name, one in attributes_of(node).items() if type(one) in (list, deque))
-    return [_row(name, one, first=0) for name, one in islice(found, _MAX_LISTS)] or ()
+    found = (
+        (name, value) for name, value in attributes_of(node).items() if type(value) in (list, deque)
+    )
+    return [_row(name, value, first=0) for name, value in islice(found, _MAX_LISTS)] or ()
 
 
 def _row(title: str, cells: Any, first: int = 1) -> RowView:
@@ -184,7 +188,7 @@ def _row(title: str, cells: Any, first: int = 1) -> RowView:
         raise TypeError(f"cells takes a list or a dict, found {short_text(cells)[:40]}")
     if isinstance(cells, Mapping):
         named = islice(cells.items(), MAX_CELLS)
-        shown = [_cell(_clip(short_text(key), _CELL_WIDTH), one) for key, one in named]
+        shown = [_cell(_clip(short_text(key), _CELL_WIDTH), item) for key, item in named]
     else:
         shown = [_cell(*numbered) for numbered in deque(enumerate(cells, first), MAX_CELLS)]
     return RowView(blank_unprintable(title), shown)
@@ -202,5 +206,5 @@ def _cell(column: str | int, value: Any) -> CellView:
     return CellView(column, text, color, hint="" if whole == text else whole)
 
 
-def _clip(text: str, most: int) -> str:
-    return blank_unprintable(text if len(text) <= most else text[: most - 1] + "…")
+def _clip(text: str, width: int) -> str:
+    return blank_unprintable(text if len(text) <= width else text[: width - 1] + "…")

@@ -96,14 +96,16 @@ class Allowance:
 
         If `excess` is given, it replaces the default sentence about which limit was exceeded.
         """
-        [(kind, _)] = Counter(one.kind for one in self.deeds).most_common(1)
-        alike = [one for one in self.deeds if one.kind == kind]
-        places = busiest([one.places for one in alike])
-        own = [one for one in alike if one.places[len(one.places) - len(places) :] == places]
-        count = len(own)
-        first = next((n for n, one in enumerate(places) if not _is_helper(code, one)), 0)
+        [(kind, _)] = Counter(deed.kind for deed in self.deeds).most_common(1)
+        same_kind = [deed for deed in self.deeds if deed.kind == kind]
+        places = busiest([deed.places for deed in same_kind])
+        blamed = [
+            deed for deed in same_kind if deed.places[len(deed.places) - len(places) :] == places
+        ]
+        count = len(blamed)
+        first = next((n for n, caller in enumerate(places) if not _is_helper(code, caller)), 0)
         place = places[first] if places else Caller(code.name, 0, "the program")
-        through = "".join(f", through {one.file}:{one.line}" for one in places[:first][:1])
+        through = "".join(f", through {caller.file}:{caller.line}" for caller in places[:first][:1])
         verb, things = _WORDS[self._limit]
         excess = excess or (
             f"The peers {verb} {self._most - self.room:,} {things} within "
@@ -116,11 +118,11 @@ class Allowance:
             excess,
             self._growth(now),
             f"This line {verb} {share}{f', as {kind}' if kind else ''}{through}.",
-            _lineage(own),
+            _lineage(blamed),
         ]
         text, callers = " ".join(filter(None, sentences)), places[first + 1 :]
         return NodeFailed(
-            now, own[-1].peer, place.file, place.line, place.function, "", text, callers,
+            now, blamed[-1].peer, place.file, place.line, place.function, "", text, callers,
             limit=self._limit,
         )  # fmt: skip
 
@@ -145,16 +147,16 @@ def busiest(stacks: Sequence[tuple[Caller, ...]]) -> tuple[Caller, ...]:
     counts = Counter[tuple[Caller, ...]]()
     for stack, count in Counter(stacks).items():
         counts.update({stack[depth:]: count for depth in range(len(stack))})
-    most = [one for one, count in counts.items() if 2 * count > len(stacks)]
-    return max(most, key=len) if most else max(counts, key=counts.__getitem__, default=())
+    majority = [tail for tail, count in counts.items() if 2 * count > len(stacks)]
+    return max(majority, key=len) if majority else max(counts, key=counts.__getitem__, default=())
 
 
 def _lineage(deeds: Sequence[Deed]) -> str:
     """Return a sentence on which kind of incoming message caused most of the `deeds`, if any."""
-    [(handled, count)] = Counter(one.handled for one in deeds).most_common(1)
+    [(handled, count)] = Counter(deed.handled for deed in deeds).most_common(1)
     if not handled:
         return "It did so without handling a message."
-    calls = Counter((one.peer, one.call) for one in deeds if one.handled == handled)
+    calls = Counter((deed.peer, deed.call) for deed in deeds if deed.handled == handled)
     [(usual, _)] = Counter(calls.values()).most_common(1)
     each = (
         f"{usual:,}" if round(count / len(calls)) == usual else f"about {count / len(calls):,.1f}"

@@ -201,13 +201,13 @@ class NodeRunner:
     def attributes(self) -> dict[str, str]:
         """Return the name and the shortened value of each attribute."""
         return {
-            name: self._sets[name].of(one) if _is_large_set(one) else short_text(one)
-            for name, one in attributes_of(self.node).items()
+            name: self._sets[name].of(value) if _is_large_set(value) else short_text(value)
+            for name, value in attributes_of(self.node).items()
         }
 
     def state_for_hash(self) -> object:
         """Return the state that `state_hash` covers."""
-        timers = [(one.due, one.arguments) for one in self._timers.values()]
+        timers = [(timer.due, timer.arguments) for timer in self._timers.values()]
         random_state = self.node.random.getstate()[1][-2:] if self.is_running else ()
         return describe((vars(self.node), self.disk, self._store.store, timers, random_state))
 
@@ -217,11 +217,12 @@ class NodeRunner:
         It is fast to compute, but only comparable within one process.
         """
         node = self.node
-        own = [vars(type(node)).get(name) for name in self._code.class_state]
+        class_state = [vars(type(node)).get(name) for name in self._code.class_state]
         given = [getattr(node, name) for name in _GIVEN if name not in self._code.members]
-        drawn = node.random.getstate()[1][-2:] if isinstance(node.random, Random) else ()
-        asked = [one.due for one in self.timers], len(self._outbox), len(self._host.clients.pending)
-        state = vars(node), own, given, drawn, asked
+        random_state = node.random.getstate()[1][-2:] if isinstance(node.random, Random) else ()
+        due_ticks = [timer.due for timer in self.timers]
+        effects = due_ticks, len(self._outbox), len(self._host.clients.pending)
+        state = vars(node), class_state, given, random_state, effects
         try:
             return pickle.dumps(state)
         except Exception:  # A node may hold values that cannot be pickled.
@@ -259,7 +260,7 @@ class NodeRunner:
 
     def is_overdue(self, now: int) -> bool:
         """Return whether skipping this tick made the peer miss a timer or its `tick` handler."""
-        return bool(self._tick) or any(one.due <= now for one in self._timers.values())
+        return bool(self._tick) or any(timer.due <= now for timer in self._timers.values())
 
     def forget_reads(self) -> None:
         """Discard an invariant's reads of `store`, so they are not credited to the next handler."""
@@ -441,10 +442,10 @@ class NodeRunner:
         if point is None or self._first_sent is None:
             return
         last = outbox[len(outbox) - count :]
-        if (reached := point(self._peer, kind, [one[1] for one in last])) is None:
+        if (reached := point(self._peer, kind, [sent[1] for sent in last])) is None:
             return
-        outbox[len(outbox) - count :] = [one for one in last if one[1] in reached]
-        told = sorted({to for _, to, one in outbox[self._first_sent :] if one.kind == kind})
+        outbox[len(outbox) - count :] = [sent for sent in last if sent[1] in reached]
+        told = sorted({to for _, to, msg in outbox[self._first_sent :] if msg.kind == kind})
         untold = [to for _, to, _ in last if to not in reached]
         callers = self._code.callers(sys._getframe())
         place = f"{callers[0].file}:{callers[0].line}" if callers else self._code.name
@@ -482,8 +483,10 @@ class NodeRunner:
             self._store.replace(content)
             # The user's dict may also be on the disk or in an attribute. Those must remain aliases
             # of `store`.
-            for place in (self.node.disk, vars(self.node)):
-                place.update({name: self.node.store for name in place if place[name] is content})
+            for namespace in (self.node.disk, vars(self.node)):
+                namespace.update(
+                    {name: self.node.store for name in namespace if namespace[name] is content}
+                )
         self._store.report(self._now, self._transaction)
 
     def _count_outbox(self, allowance: Allowance) -> None:
@@ -499,8 +502,8 @@ class NodeRunner:
         if self._envelope is not None:
             handled = f"{self._envelope[2].text()} from peer {self._envelope[0]}"
         elif call := self._host.clients.recent.get(self._transaction):
-            asked = call.started.request or f"a {call.started.kind} of {call.started.key}"
-            handled = f"operation {self._transaction}, {asked}"
+            request = call.started.request or f"a {call.started.kind} of {call.started.key}"
+            handled = f"operation {self._transaction}, {request}"
         file, line = self._code.locate(error, self._current)
         name, text = getattr(self._current, "__name__", "start"), describe_error(error)
         self._host.on_error(
@@ -586,7 +589,7 @@ class NodeRunner:
     def _has_timer_with_changed_arguments(self, method: Any, arguments: tuple[Any, ...]) -> bool:
         if _PLAIN.issuperset(map(type, arguments)):
             return False
-        pending = (one.arguments for one in self.timers if one.handler == method)
+        pending = (timer.arguments for timer in self.timers if timer.handler == method)
         return describe(arguments) in map(describe, pending)
 
     def answer(self, client: Any, outcome: Outcome, value: Any) -> None:

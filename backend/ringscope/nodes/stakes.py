@@ -62,12 +62,12 @@ class Stakes:
             if they have to be recorded at the next `check`.
     """
 
-    def __init__(self, code: NodeCode, at_stake: set[int]) -> None:
-        self._code, self._at_stake = code, at_stake
-        numbers = [number for number in range(len(code.invariants)) if number not in at_stake]
-        self._external = {n: _external_state(code.invariants[n].function) for n in numbers}
-        at_stake.update(number for number in numbers if self._external[number] is None)
-        self.unchanged: dict[int, _Reads | None] = {n: None for n in numbers if n not in at_stake}
+    def __init__(self, code: NodeCode, exercised: set[int]) -> None:
+        self._code, self._at_stake = code, exercised
+        indexes = [index for index in range(len(code.invariants)) if index not in exercised]
+        self._external = {n: _external_state(code.invariants[n].function) for n in indexes}
+        exercised.update(index for index in indexes if self._external[index] is None)
+        self.unchanged: dict[int, _Reads | None] = {n: None for n in indexes if n not in exercised}
         self._firsts: dict[int, Node] = {}  # Keyed by peer number.
         self._running: list[NodeRunner] = []
         self._crashes = 0
@@ -82,36 +82,36 @@ class Stakes:
         """
         if not self.unchanged:
             return False
-        is_first = not self._firsts
+        is_first_call = not self._firsts
         if running != self._running or len(crashed) != self._crashes:
             # A peer has started or stopped. The invariants get different arguments, so their read
             # sets are out of date. A restarted peer keeps its original baseline.
             self._running, self._crashes = running, len(crashed)
             self.unchanged = dict.fromkeys(self.unchanged)
-            for node in (*(one.node for one in running), *crashed):
+            for node in (*(runner.node for runner in running), *crashed):
                 if node.id not in self._firsts:
                     self._firsts[node.id] = _copy_of(node, self._code.class_state)
-        changed = []
-        for number, reads in self.unchanged.items():
+        newly_exercised = []
+        for index, reads in self.unchanged.items():
             # This comes first, since an invariant that keeps a history must not be called again.
-            first = self._external[number]
-            if first and _external_state(self._code.invariants[number].function) != first:
-                changed.append(number)
+            baseline = self._external[index]
+            if baseline and _external_state(self._code.invariants[index].function) != baseline:
+                newly_exercised.append(index)
                 continue
             if (
                 reads is None
                 or not reads.lasts
                 or (reads.paused is not None and reads.paused != {*paused})
             ):
-                reads = self.unchanged[number] = _Reads(self._firsts)
-                nodes = [one.node for one in running]
-                reads.learn(self._code.invariants[number], nodes, paused, crashed)
+                reads = self.unchanged[index] = _Reads(self._firsts)
+                nodes = [runner.node for runner in running]
+                reads.learn(self._code.invariants[index], nodes, paused, crashed)
             if reads.have_changed():
-                changed.append(number)
-        for number in changed:
-            del self.unchanged[number]
-            self._at_stake.add(number)
-        return is_first or bool(changed)
+                newly_exercised.append(index)
+        for index in newly_exercised:
+            del self.unchanged[index]
+            self._at_stake.add(index)
+        return is_first_call or bool(newly_exercised)
 
 
 class _Changed(BaseException):
@@ -130,28 +130,28 @@ class _Reads:
         paused: The invariant's `paused` argument, or None if it has no such parameter.
     """
 
-    def __init__(self, firsts: dict[int, Node]) -> None:
-        self.lasts, self._firsts, self._is_changed = True, firsts, False
+    def __init__(self, baselines: dict[int, Node]) -> None:
+        self.lasts, self._firsts, self._is_changed = True, baselines, False
         self.paused: set[int] | None = None
         #: Maps (id(node), path) to (live node, path, baseline value).
         self._places: dict[tuple[int, _Place], tuple[Node, _Place, object]] = {}
 
     def learn(
-        self, claim: Claim, nodes: list[Node], paused: Collection[int], crashed: Sequence[Node]
+        self, invariant: Claim, nodes: list[Node], paused: Collection[int], crashed: Sequence[Node]
     ) -> None:
         """Call `invariant` with proxies for the nodes, and record what it reads.
 
         If the invariant is false or raises an exception, it counts as exercised.
         """
-        if not (nodes or claim.sees_crashes):
+        if not (nodes or invariant.sees_crashes):
             return
-        extras = claim.extras(paused, self._stand_ins(crashed))
-        self.paused = {*paused} if claim.sees_pauses else None
+        extras = invariant.extras(paused, self._stand_ins(crashed))
+        self.paused = {*paused} if invariant.sees_pauses else None
         try:
             # Discard the output, which the real call has already printed. If stdout is None,
             # another thread is in this block; redirecting again could leave it None for good.
             with redirect_stdout(None) if sys.stdout else nullcontext():
-                result = claim.function(self._stand_ins(nodes), **extras)
+                result = invariant.function(self._stand_ins(nodes), **extras)
             # An invariant that only uses `assert` returns None when it holds.
             self._is_changed |= not (result is None or result)
         except (Exception, SystemExit, _Changed):
@@ -160,40 +160,40 @@ class _Reads:
     def _stand_ins(self, nodes: Iterable[Node]) -> list[Any]:
         return [_StandIn(self, node, (), self._firsts[node.id]) for node in nodes]
 
-    def note(self, node: Node, place: _Place, first: object) -> None:
+    def note(self, node: Node, path: _Place, baseline: object) -> None:
         """Add `path` to the set. Raise `_Changed` if it is new and differs from `baseline`."""
-        if (key := (id(node), place)) not in self._places:
-            self._places[key] = node, place, first
+        if (key := (id(node), path)) not in self._places:
+            self._places[key] = node, path, baseline
             if _any_changed([self._places[key]]):
                 raise _Changed
 
-    def show(self, node: Node, place: _Place, first: object) -> object:
+    def show(self, node: Node, path: _Place, baseline: object) -> object:
         """Record a read of `path`, and return the value that the invariant should see.
 
         Dicts and instances of the user's classes are wrapped in another proxy, and only their type
         is recorded here. That way, a change to a key or field that is never read does not count.
         """
-        stand_in = _stand_in_for(cast(type, type(first)))
-        if stand_in is None:
-            self.note(node, place, first)
-            return first
-        self.note(node, (*place, (_type_of, None)), type(first))
-        return stand_in(self, node, place, first)
+        proxy_class = _stand_in_for(cast(type, type(baseline)))
+        if proxy_class is None:
+            self.note(node, path, baseline)
+            return baseline
+        self.note(node, (*path, (_type_of, None)), type(baseline))
+        return proxy_class(self, node, path, baseline)
 
     def have_changed(self) -> bool:
         """Return whether a recorded value differs from its baseline, or recording has failed."""
         return self._is_changed or _any_changed(self._places.values())
 
 
-def _any_changed(places: Iterable[tuple[Any, _Place, object]]) -> bool:
+def _any_changed(reads: Iterable[tuple[Any, _Place, object]]) -> bool:
     try:
-        for value, place, first in places:
-            for get, name in place:
-                value = get(value, name, _MISSING)
+        for value, path, baseline in reads:
+            for getter, key in path:
+                value = getter(value, key, _MISSING)
             # `==` may return an array, or be false for a copy of an object without `__eq__`. In
             # both cases `identity_of`, which is slower, compares the contents.
-            is_equal = value is first or (value == first) is True
-            if not is_equal and identity_of(value) != identity_of(first):
+            is_equal = value is baseline or (value == baseline) is True
+            if not is_equal and identity_of(value) != identity_of(baseline):
                 return True
     except Exception:  # The path may no longer exist, and the user's `__eq__` may raise anything.
         return True
@@ -210,23 +210,23 @@ class _StandIn:
     # One slot with an unusual name, so that it does not hide an attribute of the user's class.
     __slots__ = ("_of_",)
 
-    def __init__(self, reads: _Reads, node: Node, place: _Place, first: Any) -> None:
-        self._of_ = reads, node, place, first
+    def __init__(self, reads: _Reads, node: Node, path: _Place, baseline: Any) -> None:
+        self._of_ = reads, node, path, baseline
 
     @property  # type: ignore[misc]
     def __class__(self) -> type:
         return type(self._of_[3])
 
     def __getattr__(self, name: str) -> Any:
-        reads, node, place, first = self._of_
-        if not place and name in _GIVEN:
+        reads, node, path, baseline = self._of_
+        if not path and name in _GIVEN:
             reads.lasts &= name != "now"
             return getattr(node, name)
-        member = getattr(type(first), name, None)
-        if isinstance(member, FunctionType | property) and _is_bound(first, name):
+        member = getattr(type(baseline), name, None)
+        if isinstance(member, FunctionType | property) and _is_bound(baseline, name):
             # Bind methods and properties to the proxy, so that their reads are recorded too.
-            return member.__get__(self, type(first))
-        value = reads.show(node, (*place, (getattr, name)), getattr(first, name, _MISSING))
+            return member.__get__(self, type(baseline))
+        value = reads.show(node, (*path, (getattr, name)), getattr(baseline, name, _MISSING))
         if value is _MISSING:
             raise AttributeError(name)
         return value
@@ -243,20 +243,20 @@ class _Value(_StandIn):
     __slots__ = ()
 
     def _whole_(self) -> Any:
-        reads, node, place, first = self._of_
-        reads.note(node, place, first)
-        return first
+        reads, node, path, baseline = self._of_
+        reads.note(node, path, baseline)
+        return baseline
 
 
 def _of_whole(function: Callable[..., Any]) -> Callable[..., Any]:
-    return lambda *some: function(
-        *(one._whole_() if isinstance(one, _Value) else one for one in some)
+    return lambda *args: function(
+        *(arg._whole_() if isinstance(arg, _Value) else arg for arg in args)
     )
 
 
 # Python looks up special methods on the class, so `__getattr__` cannot forward them.
-for _one in (bool, len, iter, hash, repr, str, format, reversed):
-    setattr(_Value, f"__{_one.__name__}__", _of_whole(_one))
+for _builtin in (bool, len, iter, hash, repr, str, format, reversed):
+    setattr(_Value, f"__{_builtin.__name__}__", _of_whole(_builtin))
 for _name in ("eq", "ne", "lt", "le", "gt", "ge", "or"):
     setattr(_Value, f"__{_name}__", _of_whole(getattr(operator, f"__{_name}__")))
 
@@ -267,8 +267,8 @@ class _Dict(_Value):
     __slots__ = ()
 
     def get(self, key: object, default: object = None) -> object:
-        reads, node, place, first = self._of_
-        value = reads.show(node, (*place, (dict.get, key)), first.get(key, _MISSING))
+        reads, node, path, baseline = self._of_
+        value = reads.show(node, (*path, (dict.get, key)), baseline.get(key, _MISSING))
         return default if value is _MISSING else value
 
     def __getitem__(self, key: object) -> object:
@@ -287,7 +287,7 @@ def _stand_in_for(cls: type) -> type[_Value] | None:
     """Return the proxy class for values of type `cls`, or None if they are compared as a whole."""
     if issubclass(cls, Node):
         # `_Reads.learn` catches this and counts the invariant as exercised.
-        raise TypeError("what is read of a real node cannot be seen")
+        raise TypeError("cannot record reads through a reference to a live node")
     if cls in _DICTS:
         return _Dict
     is_record = is_own(cls.__module__) and not issubclass(cls, Enum | Sized | Number | type)
@@ -299,7 +299,7 @@ def _copy_of(node: Node, class_state: Iterable[str]) -> Node:
 
     A value that cannot be copied is replaced by a unique object, so it always counts as changed.
     """
-    twin = object.__new__(type(node))
+    clone = object.__new__(type(node))
     for name in (*class_state, *vars(node), "disk", "members", "store"):
         if type(value := getattr(node, name, _MISSING)) not in _CONSTANTS:
             try:
@@ -307,10 +307,10 @@ def _copy_of(node: Node, class_state: Iterable[str]) -> Node:
             except Exception:  # For example, a generator cannot be copied.
                 value = object()
         if name in Node.__slots__:
-            object.__setattr__(twin, name, value)
+            object.__setattr__(clone, name, value)
         else:
-            vars(twin)[name] = value
-    return twin
+            vars(clone)[name] = value
+    return clone
 
 
 def _external_state(function: Any) -> list[object] | None:

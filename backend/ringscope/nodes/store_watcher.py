@@ -51,8 +51,8 @@ for _name in ("update", "clear", "popitem", "__ior__"):
 
 def _is_refused(call: ClientCall, current: str | None) -> bool:
     """Return whether a key-value operation must fail on a peer whose value is `current`."""
-    one = call.started
-    return not one.request and not OPERATIONS[one.kind].allows(current, one.operands)
+    op = call.started
+    return not op.request and not OPERATIONS[op.kind].allows(current, op.operands)
 
 
 class StoreWatcher:
@@ -91,11 +91,11 @@ class StoreWatcher:
             # operation.
             is_write = writer is not None and writer.started.transaction in self._clients.recent
             if writer and is_write and (new != old or (is_written and writer is call and new)):
-                self._answer(now, writer, True, writer.value)
+                self._answer(now, writer, ok=True, value=writer.value)
             elif call and _is_refused(call, old):
-                self._answer(now, call, False, call.value)
+                self._answer(now, call, ok=False, value=call.value)
             elif call and not writes:
-                self._answer(now, call, True, old)
+                self._answer(now, call, ok=True, value=old)
             if new != old:
                 self._change(now, key, new, writer, is_write)
 
@@ -113,10 +113,8 @@ class StoreWatcher:
 
     def _answer(self, now: int, call: ClientCall, ok: bool, value: str | None) -> None:
         if call.answers.get(self._peer) not in (True, ok):
-            call.answers[self._peer], one = ok, call.started
-            self._emit(
-                ReplicaAnswered(now, one.transaction, one.kind, one.key, value, self._peer, ok)
-            )
+            call.answers[self._peer], op = ok, call.started
+            self._emit(ReplicaAnswered(now, op.transaction, op.kind, op.key, value, self._peer, ok))
 
     def _change(
         self, now: int, key: str, value: str | None, writer: ClientCall | None, is_write: bool

@@ -47,7 +47,7 @@ def describe(value: object, depth: int = _DEPTH, room: int = sys.maxsize) -> str
     if isinstance(value, Enum):
         return value.name
     if hasattr(value, "__dict__") and not callable(value):
-        fields = (f"{name}={inner(one)}" for name, one in vars(value).items())
+        fields = (f"{name}={inner(field)}" for name, field in vars(value).items())
         return f"{type(value).__name__}({_joined(fields, room)})"
     return without_addresses(repr(value))
 
@@ -116,8 +116,8 @@ class SetText:
             return short_text(value)
         if added:
             self._known |= added
-            texts = {one: describe(one, _DEPTH - 1) for one in self._first | added}
-            order = sorted(texts, key=lambda one: (len(texts[one]), texts[one]))
+            texts = {item: describe(item, _DEPTH - 1) for item in self._first | added}
+            order = sorted(texts, key=lambda item: (len(texts[item]), texts[item]))
             self._first = {*order[: SHOWN_CHARACTERS // len("1, ") + 1]}
         return short_text(self._first)
 
@@ -151,7 +151,7 @@ class NodeMessage:
 
     def details(self) -> str:
         """Format the message like `text`, but shorten each field separately to show more."""
-        fields = (f"{name}={shorten(describe(one))}" for name, one in self.fields().items())
+        fields = (f"{name}={shorten(describe(value))}" for name, value in self.fields().items())
         return f"{self.kind}({', '.join(fields)})"
 
     def text(self) -> str:

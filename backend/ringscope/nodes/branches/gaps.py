@@ -67,8 +67,8 @@ class CodeCoverage(msgspec.Struct, frozen=True):
         lines = f"Lines reached: {self.reached_lines} of {self.lines}."
         varied = f"Conditions both true and false: {self.varied_conditions} of {self.conditions}."
         yield f"{lines} {varied}" if self.conditions else lines
-        shown = sorted(self.gaps, key=lambda one: one.kind != "never-reached")[:most]
-        yield from (f"  {one}" for one in shown)
+        shown = sorted(self.gaps, key=lambda gap: gap.kind != "never-reached")[:most]
+        yield from (f"  {gap}" for gap in shown)
         if rest := len(self.gaps) - len(shown):
             yield f"  and {rest} more"
 
@@ -81,27 +81,27 @@ def code_coverage(code: NodeCode, taken: frozenset[int]) -> CodeCoverage:
     for function in protocol_functions(code):
         file = function.file if code.sources else code.name
         found = [*_missed_lines(function, taken, file), *_fixed_conditions(function, taken, file)]
-        gaps += tuple(sorted(found, key=lambda one: one.line))
-        starts = {one.lines[0] for one in function.statements}
+        gaps += tuple(sorted(found, key=lambda gap: gap.line))
+        starts = {stmt.lines[0] for stmt in function.statements}
         lines += len(starts)
         missed += len(starts - _reached_lines(function, taken))
         conditions += len(function.conditions)
-        varied += sum({one.if_true, one.if_false} <= taken for one in function.conditions)
+        varied += sum({cond.if_true, cond.if_false} <= taken for cond in function.conditions)
     return CodeCoverage(lines, lines - missed, conditions, varied, gaps)
 
 
 def _reached_lines(function: Function, taken: frozenset[int]) -> set[int]:
-    reached = (one for one in function.statements if not taken.isdisjoint(one.ways))
-    return {line for one in reached for line in one.lines}
+    reached = (stmt for stmt in function.statements if not taken.isdisjoint(stmt.ways))
+    return {line for stmt in reached for line in stmt.lines}
 
 
 def _missed_lines(function: Function, taken: frozenset[int], file: str) -> Iterator[Gap]:
     reached = _reached_lines(function, taken)
-    statements = sorted(function.statements, key=lambda one: one.lines[0])
-    for is_missed, group in groupby(statements, lambda one: reached.isdisjoint(one.lines)):
+    statements = sorted(function.statements, key=lambda stmt: stmt.lines[0])
+    for is_missed, group in groupby(statements, lambda stmt: reached.isdisjoint(stmt.lines)):
         if is_missed:
-            first, *_ = some = [*group]
-            last = max(one.lines[-1] for one in some)
+            first, *_ = block = [*group]
+            last = max(stmt.lines[-1] for stmt in block)
             yield Gap("never-reached", file, first.lines[0], last, function.name, first.text)
 
 
@@ -122,20 +122,20 @@ def protocol_functions(code: NodeCode) -> Sequence[Function]:
     workload's model, `_look_`, and their helpers.
     """
     probed = probed_code(code)
-    functions = [one for one in probed.functions if (one.file, one.lines[0]) in probed.places]
+    functions = [func for func in probed.functions if (func.file, func.lines[0]) in probed.places]
     claims = (*code.invariants, *code.eventualities)
-    outside = {*_FOR_SHOW, *(getattr(one.function, "__name__", "") for one in claims)}
-    outside.update(one.__name__ for one in code.model_classes)
-    observers = [one for one in probed.functions if not outside.isdisjoint(_names(one))]
-    others = [one for one in functions if one not in observers]
-    helpers, classes = _closure(observers, others), {one.__name__ for one in code.cls.__mro__}
-    methods = (one for one in others if not classes.isdisjoint(_names(one)[:-1]))
-    roots = [one for one in methods if one not in helpers or code.is_handler(_names(one)[-1])]
+    outside = {*_FOR_SHOW, *(getattr(claim.function, "__name__", "") for claim in claims)}
+    outside.update(cls.__name__ for cls in code.model_classes)
+    observers = [func for func in probed.functions if not outside.isdisjoint(_names(func))]
+    others = [func for func in functions if func not in observers]
+    helpers, classes = _closure(observers, others), {cls.__name__ for cls in code.cls.__mro__}
+    methods = (func for func in others if not classes.isdisjoint(_names(func)[:-1]))
+    roots = [func for func in methods if func not in helpers or code.is_handler(_names(func)[-1])]
     used = _closure(roots, others)
     return [
-        one
-        for one in others
-        if one in used and (one.file, one.lines[0]) not in code.entered_at_import
+        func
+        for func in others
+        if func in used and (func.file, func.lines[0]) not in code.entered_at_import
     ]
 
 
@@ -148,7 +148,7 @@ def _closure(roots: Iterable[Function], functions: Sequence[Function]) -> set[Fu
     found = {*roots}
     new = [*found]
     while new:
-        mentioned = {name for one in new for name in one.mentions}
-        new = [one for one in functions if one not in found and mentioned & {*_names(one)}]
+        mentioned = {name for func in new for name in func.mentions}
+        new = [func for func in functions if func not in found and mentioned & {*_names(func)}]
         found.update(new)
     return found

@@ -74,9 +74,9 @@ def add_probes(tree: ast.Module, file: str, text: str, names: Counter[str]) -> l
     functions, lines = [], text.encode().splitlines()
     assigned = _assigned_globals(tree)
     for name, node in _functions(tree, ""):
-        own = _mentions(node)
-        mentions = own.union(*(assigned.get(one, ()) for one in own))
-        first = min(one.lineno for one in (node, *node.decorator_list))
+        direct = _mentions(node)
+        mentions = direct.union(*(assigned.get(used, ()) for used in direct))
+        first = min(part.lineno for part in (node, *node.decorator_list))
         function = Function(file, name, range(first, _end(node)), mentions)
         names[name] += 1
         _Prober(function, lines, stream_key(names[name], name) << 20).enter(node.body)
@@ -88,26 +88,26 @@ def add_probes(tree: ast.Module, file: str, text: str, names: Counter[str]) -> l
 def _assigned_globals(tree: ast.Module) -> dict[str, frozenset[str]]:
     """Map each global variable to the names in its value, such as the functions in a table."""
     return {
-        target.id: _mentions(one)
-        for one in tree.body
-        if isinstance(one, ast.Assign | ast.AnnAssign)
-        for target in ast.iter_child_nodes(one)
+        target.id: _mentions(stmt)
+        for stmt in tree.body
+        if isinstance(stmt, ast.Assign | ast.AnnAssign)
+        for target in ast.iter_child_nodes(stmt)
         if isinstance(target, ast.Name) and isinstance(target.ctx, ast.Store)
     }
 
 
 def _mentions(node: ast.AST) -> frozenset[str]:
-    named = (one for one in ast.walk(node) if isinstance(one, ast.Name | ast.Attribute))
-    return frozenset(one.id if isinstance(one, ast.Name) else one.attr for one in named)
+    named = (part for part in ast.walk(node) if isinstance(part, ast.Name | ast.Attribute))
+    return frozenset(part.id if isinstance(part, ast.Name) else part.attr for part in named)
 
 
 def _functions(node: ast.AST, prefix: str) -> Iterator[tuple[str, _Function]]:
-    for one in ast.iter_child_nodes(node):
-        if isinstance(one, _Function):
-            yield prefix + one.name, one
-        elif not isinstance(one, ast.expr):
-            inner = f"{prefix}{one.name}." if isinstance(one, ast.ClassDef) else prefix
-            yield from _functions(one, inner)
+    for child in ast.iter_child_nodes(node):
+        if isinstance(child, _Function):
+            yield prefix + child.name, child
+        elif not isinstance(child, ast.expr):
+            inner = f"{prefix}{child.name}." if isinstance(child, ast.ClassDef) else prefix
+            yield from _functions(child, inner)
 
 
 class _Prober:
@@ -177,8 +177,8 @@ class _Prober:
                 return test, if_true, if_false
             case ast.BoolOp():
                 is_and, decided = isinstance(test.op, ast.And), Ways()
-                for place, operand in enumerate(test.values):
-                    test.values[place], if_true, if_false = self._test(operand, ways)
+                for index, operand in enumerate(test.values):
+                    test.values[index], if_true, if_false = self._test(operand, ways)
                     ways, decides = (if_true, if_false) if is_and else (if_false, if_true)
                     decided += decides
                 return (test, ways, decided) if is_and else (test, decided, ways)
@@ -194,9 +194,9 @@ class _Prober:
         if isinstance(node, ast.IfExp):
             node.test, inner = self._test(node.test, ())[0], [node.body, node.orelse]
         elif isinstance(node, ast.comprehension):
-            node.ifs, inner = [self._test(one, ())[0] for one in node.ifs], [node.iter]
-        for one in inner:
-            self._expressions(one)
+            node.ifs, inner = [self._test(test, ())[0] for test in node.ifs], [node.iter]
+        for child in inner:
+            self._expressions(child)
 
     def _text(self, node: ast.expr) -> str:
         lines = [*self._lines[node.lineno - 1 : node.end_lineno]]
@@ -226,7 +226,7 @@ def _own_lines(statement: ast.stmt) -> range:
     """Return all lines of a simple statement, or the header lines of a compound statement."""
     if not _is_compound(statement):
         return range(statement.lineno, _end(statement))
-    head = (one for one in ast.iter_child_nodes(statement) if isinstance(one, ast.expr))
+    head = (child for child in ast.iter_child_nodes(statement) if isinstance(child, ast.expr))
     return range(statement.lineno, max((statement.lineno + 1, *map(_end, head))))
 
 

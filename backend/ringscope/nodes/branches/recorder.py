@@ -46,20 +46,22 @@ class ProbedCode:
         self.replacements: dict[FunctionType, CodeType] = {}
         self.places: set[tuple[str, int]] = set()
         names = Counter[str]()
-        claims = [one.function for one in (*code.invariants, *code.eventualities)]
+        claims = [claim.function for claim in (*code.invariants, *code.eventualities)]
         # Skip invariants and liveness conditions, which run in every tick. Skip lambdas too,
         # because two on the same line cannot be told apart.
-        named = (one for one in code.functions if one.__code__.co_name != "<lambda>")
-        files = {one: _file_of(one.__code__, code) for one in named if one not in claims}
+        named = (func for func in code.functions if func.__code__.co_name != "<lambda>")
+        files = {func: _file_of(func.__code__, code) for func in named if func not in claims}
         for file, text in sorted(code.texts.items()):
-            if own := [one for one in files if files[one] == file]:
+            if originals := [func for func in files if files[func] == file]:
                 with suppress(SyntaxError, RecursionError):
-                    self._add_file(file, text, own, names)
+                    self._add_file(file, text, originals, names)
 
-    def _add_file(self, file: str, text: str, own: list[FunctionType], names: Counter[str]) -> None:
+    def _add_file(
+        self, file: str, text: str, originals: list[FunctionType], names: Counter[str]
+    ) -> None:
         functions = add_probes(tree := ast.parse(text), file, text, names)
-        probed = {_key(one): one for one in nested_code(compile_guarded(tree, file))}
-        for function in own:
+        probed = {_key(inner): inner for inner in nested_code(compile_guarded(tree, file))}
+        for function in originals:
             plain = function.__code__
             self.replacements[function] = _connected(probed[_key(plain)], plain.co_filename)
             self.places.add((file, plain.co_firstlineno))
@@ -105,8 +107,8 @@ def _file_of(function: CodeType, code: NodeCode) -> str | None:
     A class loses its file names when it is sent to a worker, so its functions are matched by
     content.
     """
-    files = (one for one in code.texts if not code.sources or one == function.co_filename)
-    found = [one for one in files if is_compiled_from(function, code.texts[one])]
+    files = (file for file in code.texts if not code.sources or file == function.co_filename)
+    found = [file for file in files if is_compiled_from(function, code.texts[file])]
     return found[0] if len(found) == 1 else None
 
 

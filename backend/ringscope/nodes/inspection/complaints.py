@@ -16,11 +16,13 @@ def outside_complaint(code: NodeCode, calls: Iterable[OutsideCall]) -> str | Non
     The message also lists the lines of similar calls. Calls whose result is only printed are
     ignored. Returns None if no other call remains.
     """
-    used = [one for one in calls if not _only_prints(code, one)]
+    used = [call for call in calls if not _only_prints(code, call)]
     if not used:
         return None
     first = used[0]
-    alike = {one.line for one in used if (one.file, not one.clock) == (first.file, not first.clock)}
+    alike = {
+        call.line for call in used if (call.file, not call.clock) == (first.file, not first.clock)
+    }
     others = [str(line) for line in sorted(alike - {first.line})][:5]
     also = f" (also in line{'s' * (len(others) > 1)} {join_words(others)})" if others else ""
     where = f"{code.file_name(first.file)}:{first.line}"
@@ -47,10 +49,10 @@ def sharing_complaint(code: NodeCode, label: Label, change: tuple[str, int] | No
 
 def class_state_warnings(code: NodeCode, changed: Iterable[MutableObject]) -> Iterator[str]:
     """Yield a warning for each changed object that is a class attribute of the node or workload."""
-    classes = tuple(f"{one.__name__}." for one in (*code.cls.__mro__, *code.model_classes))
-    for place in changed:
-        name = place.label_of_change(code.shared.initial[place]).name
-        if name.startswith(classes) and not hasattr(place.holder, "cache_info"):
+    classes = tuple(f"{cls.__name__}." for cls in (*code.cls.__mro__, *code.model_classes))
+    for mutable in changed:
+        name = mutable.label_of_change(code.shared.initial[mutable]).name
+        if name.startswith(classes) and not hasattr(mutable.holder, "cache_info"):
             yield f"{code.name}: {name} changes, and all peers and runs share it; set it in start"
 
 
@@ -67,14 +69,14 @@ def _definition(source: str, label: Label) -> int | None:
     except SyntaxError:
         return None
     found = []
-    for one in nodes:
-        match one:
+    for node in nodes:
+        match node:
             case (
                 ast.Name(id=word, ctx=ast.Store()) | ast.arg(arg=word) | ast.FunctionDef(name=word)
             ):
                 if word == label.word:
-                    distance = abs(one.lineno - label.near) if label.near else one.col_offset
-                    found.append((distance, one.lineno))
+                    distance = abs(node.lineno - label.near) if label.near else node.col_offset
+                    found.append((distance, node.lineno))
     return min(found)[1] if found else None
 
 

@@ -110,8 +110,8 @@ class _Trial:
 
     def play(self, cls: type[Node]) -> None:
         watched = {name: self._watched(name) for name in ("members", "disk")}
-        own = {name: one for name, one in watched.items() if name not in self.members}
-        subclass = type(cls)(cls.__name__, (cls,), own)  # type: ignore[misc]
+        overrides = {name: prop for name, prop in watched.items() if name not in self.members}
+        subclass = type(cls)(cls.__name__, (cls,), overrides)  # type: ignore[misc]
         peers = {peer: _TrialRunner(self, subclass, peer, self._keeps) for peer in _PEERS}
         for self.now in range(_TICKS):
             arrived, self.sent = self.sent, []
@@ -122,7 +122,7 @@ class _Trial:
                 if self.now in (0, _TICKS // 2):
                     for name in ("members_changed",) if self.now else ("__init__", "start"):
                         self._call(runner.handler(name))
-                for sender, _, kind, fields in (one for one in arrived if one[1] == peer):
+                for sender, _, kind, fields in (msg for msg in arrived if msg[1] == peer):
                     self._call(runner.handler(f"on_{kind}"), sender, **fields)
                 for name in self._operations if self.now in _VALUES and peer < 3 else ():
                     self._ask(runner.handler(name))

@@ -41,8 +41,8 @@ class Mentions:
 
     def __init__(self, cls: type[Node], members: Collection[str]) -> None:
         self.codes, self._members = list(_reachable_code(cls, set())), members
-        self._found = [one for code in self.codes for one in _mentions(code)]
-        self._codes = {one.code for one in self._found}
+        self._found = [mention for code in self.codes for mention in _mentions(code)]
+        self._codes = {mention.code for mention in self._found}
 
     def has_name(self, name: str) -> bool:
         """Return whether the node's code reads or sets an attribute or a global called `name`."""
@@ -59,8 +59,10 @@ class Mentions:
         shown what these lines do.
         """
         left = [m for m in self._found if m.is_conditional or (m.code, m.line) not in executed]
-        assigned = {one.name for one in left if one.is_set} | {*self._members}
-        found = {one.name for one in left} - {one.name for one in self._found if one.is_set}
+        assigned = {mention.name for mention in left if mention.is_set} | {*self._members}
+        found = {mention.name for mention in left} - {
+            mention.name for mention in self._found if mention.is_set
+        }
         by_name = {"members": "members=", "disk": "disk", "members_changed": "members"}
         return found - assigned | {use for name, use in by_name.items() if name in assigned}
 
@@ -70,14 +72,14 @@ def _mentions(code: CodeType) -> Iterator[_Mention]:
         return
     loaded: object = None
     with_jumps = set[int | None]()
-    for one in get_instructions(code):
-        line = one.positions.lineno if one.positions else None
-        if one.opcode in _JUMPS:
+    for instr in get_instructions(code):
+        line = instr.positions.lineno if instr.positions else None
+        if instr.opcode in _JUMPS:
             with_jumps.add(line)
-        elif one.opcode in hasname and one.argval in _NAMES:
-            is_set = one.opname == "STORE_ATTR" and loaded in (code.co_varnames[:1], ("self",))
-            yield _Mention(one.argval, is_set, code, line, line in with_jumps)
-        loaded = one.argval[-1:] if isinstance(one.argval, tuple) else (one.argval,)
+        elif instr.opcode in hasname and instr.argval in _NAMES:
+            is_set = instr.opname == "STORE_ATTR" and loaded in (code.co_varnames[:1], ("self",))
+            yield _Mention(instr.argval, is_set, code, line, line in with_jumps)
+        loaded = instr.argval[-1:] if isinstance(instr.argval, tuple) else (instr.argval,)
 
 
 def _reachable_code(value: Any, seen: set[int]) -> Iterator[CodeType]:
@@ -90,13 +92,13 @@ def _reachable_code(value: Any, seen: set[int]) -> Iterator[CodeType]:
     if isinstance(value, type):
         inner = [
             *value.__bases__,
-            *(one for one in vars(value).values() if not isinstance(one, type)),
+            *(member for member in vars(value).values() if not isinstance(member, type)),
         ]
     elif isfunction(value):
         codes = list(nested_code(value.__code__))
         yield from codes
         used = [value.__globals__.get(name) for code in codes for name in code.co_names]
         used += closure_values(value)  # A decorator keeps the original function in a closure.
-        inner = [one for one in used if isfunction(one) and one.__module__ == value.__module__]
-    for one in inner:
-        yield from _reachable_code(one, seen)
+        inner = [func for func in used if isfunction(func) and func.__module__ == value.__module__]
+    for child in inner:
+        yield from _reachable_code(child, seen)

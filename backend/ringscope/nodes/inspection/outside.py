@@ -113,16 +113,18 @@ def only_prints(source: str, line: int, other_files: str = "") -> bool:
         scope: ast.AST = ast.parse(source)
     except SyntaxError:
         return False
-    for one in ast.walk(scope):  # Outer functions come first, so the innermost one wins.
-        if isinstance(one, ast.FunctionDef) and one.body[0].lineno <= line <= (one.end_lineno or 0):
-            scope = one
-    statements = [one for one in ast.walk(scope) if isinstance(one, ast.stmt)]
+    for node in ast.walk(scope):  # Outer functions come first, so the innermost one wins.
+        if isinstance(node, ast.FunctionDef) and node.body[0].lineno <= line <= (
+            node.end_lineno or 0
+        ):
+            scope = node
+    statements = [child for child in ast.walk(scope) if isinstance(child, ast.stmt)]
     outer = {*re.findall(r"\w+", other_files if isinstance(scope, ast.Module) else "")}
-    for one in statements:
-        outer.update(one.names if isinstance(one, ast.Global | ast.Nonlocal) else ())
+    for node in statements:
+        outer.update(node.names if isinstance(node, ast.Global | ast.Nonlocal) else ())
     is_output = _output_test(statements, outer)
-    here = [one for one in statements if one.lineno <= line <= (one.end_lineno or 0)]
-    inner = [one for one in here if not any(other in here for other in _inner_statements(one))]
+    here = [stmt for stmt in statements if stmt.lineno <= line <= (stmt.end_lineno or 0)]
+    inner = [stmt for stmt in here if not any(other in here for other in _inner_statements(stmt))]
     return bool(inner) and all(map(is_output, inner))
 
 
@@ -144,14 +146,14 @@ def _output_test(statements: list[ast.stmt], outer: set[str]) -> Callable[[ast.s
             case ast.If():
                 return all(map(is_output, _inner_statements(statement)))
             case ast.Assign(targets=[ast.Name(id=name)]) if name not in outer:
-                return all(is_output(one) for one in statements if _reads(one, name))
+                return all(is_output(reader) for reader in statements if _reads(reader, name))
         return False
 
     return is_output
 
 
 def _inner_statements(statement: ast.stmt) -> list[ast.stmt]:
-    return [one for one in ast.walk(statement) if isinstance(one, ast.stmt)][1:]
+    return [child for child in ast.walk(statement) if isinstance(child, ast.stmt)][1:]
 
 
 def _reads(node: ast.AST, name: str) -> bool:
@@ -161,8 +163,8 @@ def _reads(node: ast.AST, name: str) -> bool:
             return node.id == name
         case ast.Attribute() if node.attr == name:
             return True
-    inner = (one for one in ast.iter_child_nodes(node) if not isinstance(one, ast.stmt))
-    return any(_reads(one, name) for one in inner)
+    inner = (child for child in ast.iter_child_nodes(node) if not isinstance(child, ast.stmt))
+    return any(_reads(child, name) for child in inner)
 
 
 def _module_of(frame: FrameType) -> str:

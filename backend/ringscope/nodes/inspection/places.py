@@ -100,14 +100,14 @@ class Namespace(MutableObject):
         self._only, self._is_dict = only, type(holder) is dict
         self._is_class = isinstance(holder, type)
         members = () if self._is_dict or self._is_class else _slots(type(holder))
-        self._slots = {one.__name__: one for one in members}
+        self._slots = {slot.__name__: slot for slot in members}
 
     def read(self) -> dict[str, Any]:
         """Return the current variables or attributes as a new dict."""
         found = self.holder if self._is_dict else getattr(self.holder, "__dict__", {})
         if self._only is not None:
             return {name: found[name] for name in self._only if name in found}
-        content = {n: one for n, one in found.items() if n not in _KEPT_BY_PYTHON}
+        content = {n: value for n, value in found.items() if n not in _KEPT_BY_PYTHON}
         for name, slot in self._slots.items():
             with suppress(AttributeError):
                 content[name] = slot.__get__(self.holder)
@@ -143,7 +143,7 @@ class Namespace(MutableObject):
     def label_of_change(self, content: dict[str, Any]) -> Label:
         """Return the label of the first entry that differs from the snapshot `content`."""
         now = self.read()
-        changed = (one for one in now | content if now.get(one, now) is not content.get(one, now))
+        changed = (key for key in now | content if now.get(key, now) is not content.get(key, now))
         return next(map(self.label_of, changed), self.label)
 
 
@@ -153,7 +153,9 @@ class LibraryNamespace(Namespace):
     def read(self) -> dict[str, Any]:
         """Return the module's variables, except for callables and modules."""
         found = super().read().items()
-        return {n: one for n, one in found if not (callable(one) or isinstance(one, ModuleType))}
+        return {
+            n: value for n, value in found if not (callable(value) or isinstance(value, ModuleType))
+        }
 
 
 class _Cell(MutableObject):
@@ -215,7 +217,7 @@ class _Opaque(MutableObject):
     def read(self) -> tuple[object, ...]:
         parts = [self.holder, *gc.get_referents(self.holder)]
         step = getattr(getattr(self.holder, "gi_frame", None), "f_lasti", None)
-        sizes = [length_hint(one, -1) for one in parts if not isinstance(one, type)]
+        sizes = [length_hint(part, -1) for part in parts if not isinstance(part, type)]
         return parts, sizes, step, repr(self.holder)
 
 
@@ -251,8 +253,8 @@ def places_of(value: Any, label: Label) -> Iterable[MutableObject]:
 
 def _slots(cls: type) -> Iterator[MemberDescriptorType]:
     bases = (vars(base) for base in cls.__mro__ if "__slots__" in vars(base))
-    members = (one for base in bases for one in base.values())
-    return (one for one in members if type(one) is MemberDescriptorType)
+    members = (member for base in bases for member in base.values())
+    return (member for member in members if type(member) is MemberDescriptorType)
 
 
 #: An alias for the name in release 0.9.

@@ -93,13 +93,13 @@ class SharedState:
     def changed(self, ignored: Collection[MutableObject] = ()) -> list[MutableObject]:
         """Return the objects that differ from their initial contents, except the `ignored` ones."""
         found = self.initial.items()
-        return [one for one, content in found if one not in ignored and one.differs(content)]
+        return [obj for obj, content in found if obj not in ignored and obj.differs(content)]
 
-    def reset(self, places: Iterable[MutableObject]) -> None:
+    def reset(self, mutables: Iterable[MutableObject]) -> None:
         """Restore the initial contents of the given objects."""
-        for place in places:
-            if place.differs(self.initial[place]):
-                place.write(self.initial[place])
+        for mutable in mutables:
+            if mutable.differs(self.initial[mutable]):
+                mutable.write(self.initial[mutable])
 
     @contextmanager
     def as_loaded(self) -> Iterator[None]:
@@ -107,14 +107,14 @@ class SharedState:
 
         Afterwards the previous contents are restored, because other runs may still be in progress.
         """
-        before = {place: place.read() for place in self.changed()}
+        before = {mutable: mutable.read() for mutable in self.changed()}
         self.reset(before)
         try:
             yield
         finally:
             self.reset(self.initial)
-            for place, content in before.items():
-                place.write(content)
+            for mutable, content in before.items():
+                mutable.write(content)
 
     def _explore(self) -> None:
         while self._waiting and len(self._seen) < MAX_OBJECTS:
@@ -156,8 +156,8 @@ class SharedState:
         if is_own(module):
             self.functions.append(function)
             codes = [*nested_code(code)]
-            words = {word for one in codes for word in one.co_names}
-            self._words |= words | {w for one in codes for w in one.co_consts if type(w) is str}
+            words = {word for inner in codes for word in inner.co_names}
+            self._words |= words | {w for inner in codes for w in inner.co_consts if type(w) is str}
             if code.co_filename != "<string>":
                 self.files.setdefault(module, code.co_filename)
             self.may_reach_outside |= not _IMPORTING.isdisjoint(words)
@@ -179,19 +179,23 @@ class SharedState:
         if self._is_cached_method(value):
             self._follow([value.__wrapped__], label)
             return
-        for place in places_of(value, label):
-            self._add(place)
+        for mutable in places_of(value, label):
+            self._add(mutable)
         if isinstance(value, _TRANSPARENT):
-            own = getattr(value, "__dict__", None)
-            self._follow((one for one in gc.get_referents(value) if one is not own), label)
+            instance_dict = getattr(value, "__dict__", None)
+            self._follow(
+                (ref for ref in gc.get_referents(value) if ref is not instance_dict), label
+            )
         self._follow([type(value)], label)
 
     def _is_cached_method(self, value: Any) -> bool:
         """Return whether `value` is a cached method, which is harmless as `self` is in its keys."""
         if not hasattr(type(value), "cache_info"):
             return False
-        members = (one for base in self._cls.__mro__ for one in vars(base).values())
-        return any(value is (one.fget if type(one) is property else one) for one in members)
+        members = (member for base in self._cls.__mro__ for member in vars(base).values())
+        return any(
+            value is (member.fget if type(member) is property else member) for member in members
+        )
 
     def _add_defaults(self, function: FunctionType, label: Label) -> None:
         code = function.__code__
@@ -208,8 +212,8 @@ class SharedState:
         if (key, "") in self._variables:
             return
         names = [""] if only is None else only
-        new = sorted(one for one in names if (key, one) not in self._variables)
-        self._variables.update((key, one) for one in new)
+        new = sorted(name for name in names if (key, name) not in self._variables)
+        self._variables.update((key, name) for name in new)
         if origin := is_of_file(module) and getattr(variables.get("__spec__"), "origin", None):
             self.files[module] = origin
         if new:
@@ -225,17 +229,17 @@ class SharedState:
         if library_of(name) not in _HARMLESS:
             self._add(LibraryNamespace(vars(module), Label(name), words))
 
-    def _add(self, place: MutableObject) -> None:
-        content = self.initial[place] = place.read()
+    def _add(self, mutable: MutableObject) -> None:
+        content = self.initial[mutable] = mutable.read()
         self.size += 30 + (len(content) if isinstance(content, Sized) else 0)
-        if isinstance(place, Namespace):
+        if isinstance(mutable, Namespace):
             for name, value in content.items():
-                self._follow([value], place.label_of(str(name)))
+                self._follow([value], mutable.label_of(str(name)))
         elif type(content) is list:
-            self._follow(content, place.label)
+            self._follow(content, mutable.label)
 
     def _follow(self, values: Iterable[Any], label: Label) -> None:
-        self._waiting += ((one, label) for one in values if type(one) not in _CONSTANTS)
+        self._waiting += ((value, label) for value in values if type(value) not in _CONSTANTS)
 
     def _uses(self, module: str) -> None:
         self.may_reach_outside |= library_of(module) not in (*PURE_LIBRARIES, "pathlib", "sys")
@@ -243,7 +247,9 @@ class SharedState:
 
 def _imports(codes: Iterable[CodeType]) -> Iterator[str]:
     for code in (code for code in codes if _IMPORT_NAME in code.co_code[::2]):
-        yield from (one.argval for one in get_instructions(code) if one.opcode == _IMPORT_NAME)
+        yield from (
+            instr.argval for instr in get_instructions(code) if instr.opcode == _IMPORT_NAME
+        )
 
 
 def _is_harmless(cls: type) -> bool:

@@ -50,14 +50,16 @@ def silence() -> Iterator[None]:
         # Remove new log handlers, because the real run will add them again. Keep them if a module
         # was imported, since an import that adds a handler runs only once.
         for logger in _loggers() if len(sys.modules) == modules else ():
-            for handler in [one for one in logger.handlers if one not in handlers.get(logger, ())]:
+            for handler in [
+                added for added in logger.handlers if added not in handlers.get(logger, ())
+            ]:
                 logger.removeHandler(handler)
                 handler.close()
 
 
 def _loggers() -> list[logging.Logger]:
     known = logging.root, *logging.root.manager.loggerDict.values()
-    return [one for one in known if isinstance(one, logging.Logger)]
+    return [logger for logger in known if isinstance(logger, logging.Logger)]
 
 
 class _Muted:

@@ -98,7 +98,9 @@ class NodeCode:
         self._doubts: list[str] = []
         self.source = sources.modules[sources.main] if sources else None
         self.members = own_members(cls, Node)
-        others = {name: one for name, one in self.members.items() if not is_plain_container(one)}
+        others = {
+            name: value for name, value in self.members.items() if not is_plain_container(value)
+        }
         self.class_state = own_copies(others)
         self._mentions = Mentions(cls, self.members)
         self._files = {code.co_filename for code in self._mentions.codes}
@@ -119,8 +121,10 @@ class NodeCode:
             self._adopt(self.workload, notes)
         # In a notebook or a script, a function beside the class may belong to another class.
         module = sys.modules.get(cls.__module__) if sources else None
-        beside = vars(module) if module else {}
-        claims = claims_of(cls, self.members, self._mentions, beside, self._source_of(self.members))
+        module_globals = vars(module) if module else {}
+        claims = claims_of(
+            cls, self.members, self._mentions, module_globals, self._source_of(self.members)
+        )
         self.invariants, self.eventualities = claims.invariants, claims.eventualities
         self.flawed_claims, self.liveness_forms = claims.flawed, claims.forms
         notes += (
@@ -128,11 +132,11 @@ class NodeCode:
             "calls it; move the shared part into a function with another name"
             for helper in claims.helpers
         )
-        notes += (f"{self.name}: t{cure[1:-1]}" for cure in claims.flawed.values())
+        notes += (f"{self.name}: t{fix[1:-1]}" for fix in claims.flawed.values())
         self.recovery, self.notes = recovery_of(self.name, self.members, notes), notes
         is_used = self._mentions.has_name
-        self.assumptions = assumptions_of(self.name, self.members, beside, is_used, notes)
-        self._adopt_layout(beside, notes)
+        self.assumptions = assumptions_of(self.name, self.members, module_globals, is_used, notes)
+        self._adopt_layout(module_globals, notes)
         self._check_handlers()
         LOADED[reference] = self
 
@@ -161,12 +165,14 @@ class NodeCode:
         if workload.judge_cure:
             notes.append(f"{workload.name}: t{workload.judge_cure[1:-1]}")
 
-    def _adopt_layout(self, beside: Mapping[str, Any], notes: list[str]) -> None:
+    def _adopt_layout(self, module_globals: Mapping[str, Any], notes: list[str]) -> None:
         """Use the class's `RingLayout`, if any. It is found by type, so no name is reserved."""
-        if found := [one for one in self.members.values() if type(one) is RingLayout]:
+        if found := [value for value in self.members.values() if type(value) is RingLayout]:
             self.layout = CheckedLayout(found[-1], self)  # A subclass's layout comes last.
             self.positions = Positions(self.layout.of_peer, self.layout.of_key)
-        elif self._mentions.has_name("RingLayout") or RingLayout in map(type, beside.values()):
+        elif self._mentions.has_name("RingLayout") or RingLayout in map(
+            type, module_globals.values()
+        ):
             notes.append(
                 f"{self.name}: its RingLayout declares nothing there; write ring = "
                 "rs.RingLayout(...) in the class, outside its methods"
@@ -179,10 +185,12 @@ class NodeCode:
         if self.sources or compiled.co_filename in self.texts:
             return self.texts.get(compiled.co_filename)
         # A class loses its file names when it is sent to a worker, so match by content.
-        return next((one for one in self.texts.values() if is_compiled_from(compiled, one)), None)
+        return next(
+            (text for text in self.texts.values() if is_compiled_from(compiled, text)), None
+        )
 
     def _cached_texts(self) -> Mapping[str, str]:
-        paths = dict.fromkeys(one.__code__.co_filename for one in self.functions)
+        paths = dict.fromkeys(func.__code__.co_filename for func in self.functions)
         return {path: "".join(linecache.getlines(path)) for path in paths}
 
     @cached_property
@@ -192,13 +200,15 @@ class NodeCode:
         None if the class uses no such modules, or if they cannot be pickled.
         """
         names = {*self.shared.modules} - {"__main__", *cloudpickle.list_registry_pickle_by_value()}
-        own = [sys.modules[one] for one in names if one in sys.modules and not is_of_file(one)]
+        modules = [
+            sys.modules[name] for name in names if name in sys.modules and not is_of_file(name)
+        ]
         # The modules may hold values that cannot be pickled.
         with ExitStack() as undo, suppress(Exception):
-            for module in own:
+            for module in modules:
                 cloudpickle.register_pickle_by_value(module)
                 undo.callback(cloudpickle.unregister_pickle_by_value, module)
-            return cloudpickle.dumps(self.cls) if own else None
+            return cloudpickle.dumps(self.cls) if modules else None
         return None
 
     @cached_property
@@ -266,9 +276,9 @@ class NodeCode:
     def callers(self, frame: FrameType) -> tuple[Caller, ...]:
         """Return the frames of the user's code in the call stack of `frame`, innermost first."""
         return tuple(
-            Caller(self.file_name(one.f_code.co_filename), line, one.f_code.co_name)
-            for one, line in walk_stack(frame)
-            if one.f_code.co_filename in self._files
+            Caller(self.file_name(caller.f_code.co_filename), line, caller.f_code.co_name)
+            for caller, line in walk_stack(frame)
+            if caller.f_code.co_filename in self._files
         )
 
     def blame(self, compiled: CodeType, sentence: str, line: int = 0) -> None:
@@ -390,16 +400,21 @@ def _execute(
     try:
         module = importer.load()
     except (Exception, SystemExit) as error:
-        places = [(frame.f_code.co_filename, line) for frame, line in walk_tb(error.__traceback__)]
+        locations = [
+            (frame.f_code.co_filename, line) for frame, line in walk_tb(error.__traceback__)
+        ]
         if isinstance(error, SyntaxError):
-            places.append((error.filename or "", error.lineno or 1))
-        own = [(sources.main, 1), *(place for place in places if place[0] in sources.modules)]
+            locations.append((error.filename or "", error.lineno or 1))
+        in_user_code = [
+            (sources.main, 1),
+            *(location for location in locations if location[0] in sources.modules),
+        ]
         text = describe_error(error).replace(f"{reference}.", "")
-        raise ScenarioError.in_code(own[-1], text) from None
-    classes = [one for one in vars(module).values() if isinstance(one, type)]
-    nodes = [one for one in classes if issubclass(one, Node)]
-    nodes = [one for one in nodes if one.__module__ == module.__name__] or [
-        one for one in nodes if one.__module__.startswith(reference)
+        raise ScenarioError.in_code(in_user_code[-1], text) from None
+    classes = [value for value in vars(module).values() if isinstance(value, type)]
+    nodes = [cls for cls in classes if issubclass(cls, Node)]
+    nodes = [cls for cls in nodes if cls.__module__ == module.__name__] or [
+        cls for cls in nodes if cls.__module__.startswith(reference)
     ]
     if not nodes:
         raise ScenarioError(
@@ -411,8 +426,8 @@ def _execute(
         make.gather(cls, sources.main, folder)
     code = make(reference, cls, sources, _scenario(sources.main, cls, module))
     code.outside, importer.on_loaded = importer.outside.calls, code.shared.add
-    for one in importer.modules:
-        code.shared.add(one)
+    for loaded in importer.modules:
+        code.shared.add(loaded)
     code.functions, code.entered_at_import = [*code.shared.functions], {*importer.outside.entered}
     return code
 
@@ -434,12 +449,15 @@ def from_class(cls: type) -> NodeCode:
     return LOADED.get(reference) or _code_class(cls)(reference, frozen, None, scenario)
 
 
-def _scenario(where: str, *places: object) -> str | None:
-    text = next((one.SCENARIO for one in places if hasattr(one, "SCENARIO")), None)
+def _scenario(where: str, *owners: object) -> str | None:
+    text = next((owner.SCENARIO for owner in owners if hasattr(owner, "SCENARIO")), None)
     if text is None:  # Under another spelling, accept only text that is clearly a scenario.
-        others = (getattr(one, name, None) for one in places for name in ("scenario", "Scenario"))
+        others = (
+            getattr(owner, name, None) for owner in owners for name in ("scenario", "Scenario")
+        )
         return next(
-            (one for one in others if isinstance(one, str) and "MAX_NNB" in one.upper()), None
+            (value for value in others if isinstance(value, str) and "MAX_NNB" in value.upper()),
+            None,
         )
     if isinstance(text, str):
         return text

@@ -117,15 +117,15 @@ def find_node(reference: str) -> NodeCode:
         )
     if reference in LOADED:
         return LOADED[reference]
-    of_server = {Path(os.environ.get(one) or os.devnull) for one in (_FIRST_FOLDER, _ONLY_FOLDER)}
+    server_dirs = {Path(os.environ.get(var) or os.devnull) for var in (_FIRST_FOLDER, _ONLY_FOLDER)}
     for folder in node_folders():
         for path in filter(Path.is_file, (folder / f"{reference}.py", folder / f"{name}.py")):
             text = read_source(path)
-            if reference_of(name, text) == reference or (folder in of_server and not digest):
+            if reference_of(name, text) == reference or (folder in server_dirs and not digest):
                 return _from_text(name, text)
             if not digest:
                 return load_node(path)
-            if folder not in of_server:
+            if folder not in server_dirs:
                 # The current version may be broken, but then it is not the requested one.
                 with suppress(ScenarioError):
                     if _may_have_other_files(path) and load_node(path).reference == reference:

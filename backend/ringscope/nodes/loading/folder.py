@@ -39,9 +39,9 @@ class NodeFolder:
     """
 
     def __init__(
-        self, path: Path, read: Callable[[Path], str], looked_at: set[Path], most: int
+        self, path: Path, read: Callable[[Path], str], looked_at: set[Path], max_bytes: int
     ) -> None:
-        self._path, self._read, self._looked_at, self._most = path, read, looked_at, most
+        self._path, self._read, self._looked_at, self._most = path, read, looked_at, max_bytes
         self._main = Path(os.path.realpath(path)).as_posix()
         self._data: dict[str, bytes] = {}
         # These two are like the fields of `NodeSources`, but with absolute paths.
@@ -64,23 +64,25 @@ class NodeFolder:
         def inside(path: str) -> str:
             return Path(path).relative_to(top).as_posix()
 
-        self._looked_at.update(Path(one) for one in self.outline.tried if one.endswith(".py"))
+        self._looked_at.update(Path(path) for path in self.outline.tried if path.endswith(".py"))
         sources = NodeSources(
             inside(self._main),
             {inside(path): text for path, text in self.outline.modules.items()},
-            {name: inside(place) for name, place in self._places().items()},
+            {name: inside(location) for name, location in self._places().items()},
             {inside(path): content for path, content in self._data.items()},
-            {name: inside(place) for name, place in self._folders.items()},
+            {name: inside(location) for name, location in self._folders.items()},
             tuple(inside(path) + "/" * path.endswith("/") for path in self._listed),
         )
         if not sources.is_one_file and len(sources.text.encode()) > self._most:
-            sizes = {path: len(one) for path, one in {**sources.modules, **sources.data}.items()}
-            cure = "make that smaller"
+            sizes = {
+                path: len(content) for path, content in {**sources.modules, **sources.data}.items()
+            }
+            fix = "make that smaller"
             if self._folders:
-                cure = "name smaller folders, and install large libraries with pip instead"
+                fix = "name smaller folders, and install large libraries with pip instead"
             raise ScenarioError(
                 f"{self._path}: takes more than {self._most:,} bytes with its other files, of "
-                f"which {max(sizes, key=sizes.__getitem__)} is the largest; {cure}"
+                f"which {max(sizes, key=sizes.__getitem__)} is the largest; {fix}"
             )
         return sources
 
@@ -88,15 +90,15 @@ class NodeFolder:
         """Add entire folders, given relative to the main file. Raise `MoreFiles` if any is new."""
         new = [name for name in folders if name not in self._folders]
         for name in new:
-            place = Path(os.path.realpath(Path(self._main).parent / os.path.expanduser(name)))
-            self._looked_at.add(place)
-            if not place.is_dir():
-                raise ScenarioError(f"{self._path}: there is no folder {place}; check the path")
+            directory = Path(os.path.realpath(Path(self._main).parent / os.path.expanduser(name)))
+            self._looked_at.add(directory)
+            if not directory.is_dir():
+                raise ScenarioError(f"{self._path}: there is no folder {directory}; check the path")
             # Base64 makes the files a third larger in the packed text.
-            found = read_folder(place, self._most * 2 // 3 - sum(map(len, self._data.values())))
-            own = self.outline.modules
-            self._data |= {path: one for path, one in found.files.items() if path not in own}
-            self._folders[name] = place.as_posix()
+            found = read_folder(directory, self._most * 2 // 3 - sum(map(len, self._data.values())))
+            modules = self.outline.modules
+            self._data |= {path: data for path, data in found.files.items() if path not in modules}
+            self._folders[name] = directory.as_posix()
             self._listed += found.listed
             self._looked_at.update(found.paths)
         if new:
@@ -108,9 +110,9 @@ class NodeFolder:
         `parts` is the dotted name. `is_inside` means that the name is relative to the folder `top`.
         """
         outline, known = self.outline, len(self.outline.modules)
-        added = (one for one in sys.path if one not in self._search_path)
-        near = [one.as_posix() for one in map(_absolute, added) if self._is_near(one)]
-        if roots := [one for one in near if one not in outline.roots]:
+        added = (entry for entry in sys.path if entry not in self._search_path)
+        near = [path.as_posix() for path in map(_absolute, added) if self._is_near(path)]
+        if roots := [root for root in near if root not in outline.roots]:
             outline.roots += roots
             for path in [*outline.modules]:
                 outline.follow(path)
@@ -127,27 +129,27 @@ class NodeFolder:
 
         If any of them is new, add it to the node and raise `MoreFiles` at the end of the block.
         """
-        plain, opened, without_encoding = io.open, list[Path](), set[Path]()
+        real_open, opened, without_encoding = io.open, list[Path](), set[Path]()
 
-        def noting(file: Any, mode: str = "r", *arguments: Any, **options: Any) -> Any:
+        def recording_open(file: Any, mode: str = "r", *arguments: Any, **options: Any) -> Any:
             if isinstance(file, str | os.PathLike) and not {*"wax+"} & {*mode}:
                 opened.append(Path(os.path.normpath(file)))
                 encoding = options.get("encoding", arguments[1] if len(arguments) > 1 else None)
                 if "b" not in mode and encoding in (None, "locale"):
                     without_encoding.add(opened[-1])
-            return plain(file, mode, *arguments, **options)
+            return real_open(file, mode, *arguments, **options)
 
         before = builtins.open
-        builtins.open = io.open = noting
+        builtins.open = io.open = recording_open
         try:
             yield
         finally:
-            builtins.open, io.open = before, plain
-            own = [one for one in opened if one.is_absolute() and self._is_near(one)]
-            self._looked_at.update(own)
-        self._without_encoding.update(without_encoding.intersection(own))
+            builtins.open, io.open = before, real_open
+            nearby = [path for path in opened if path.is_absolute() and self._is_near(path)]
+            self._looked_at.update(nearby)
+        self._without_encoding.update(without_encoding.intersection(nearby))
         known = {*self._data, *self.outline.modules}
-        if new := [one for one in own if one.is_file() and one.as_posix() not in known]:
+        if new := [path for path in nearby if path.is_file() and path.as_posix() not in known]:
             for path in new:
                 with path.open("rb") as file:
                     self._data[path.as_posix()] = file.read(self._most)
@@ -157,9 +159,10 @@ class NodeFolder:
         """Return `outline.names`, without the folders from which nothing is imported."""
         files = self.outline.modules
         return {
-            name: place
-            for name, place in self.outline.names.items()
-            if f"{place}.py" in files or any(file.startswith(join(place, "")) for file in files)
+            name: location
+            for name, location in self.outline.names.items()
+            if f"{location}.py" in files
+            or any(file.startswith(join(location, "")) for file in files)
         }
 
     def _find_default_encodings(self) -> Iterator[tuple[str, bool]]:

@@ -74,7 +74,9 @@ class _Freezer:
         for function in layout.peer, layout.key:
             for part in "__wrapped__", "func", "args", "keywords", "__self__":
                 self.copy(part, getattr(function, part, None))
-        return replace(layout, **{name: self.copy(name, one) for name, one in vars(layout).items()})
+        return replace(
+            layout, **{name: self.copy(name, value) for name, value in vars(layout).items()}
+        )
 
     def _note(self, name: str, value: Any) -> None:
         """Add `value` to the fingerprint, unless it is a function or class from a library."""
@@ -98,13 +100,13 @@ class _Freezer:
                         self._note(name, value)
         cells = closure_values(function)
         self.fingerprint.append(describe((function.__defaults__, function.__kwdefaults__, cells)))
-        for one in cells:
+        for captured in cells:
             if (
-                type(one) is FunctionType
-                and is_own(str(one.__module__))
-                and one not in self.enclosed
+                type(captured) is FunctionType
+                and is_own(str(captured.__module__))
+                and captured not in self.enclosed
             ):
-                self.enclosed.append(one)
+                self.enclosed.append(captured)
         code, closure = _guarded(function.__code__), function.__closure__
         copy = FunctionType(code, names, function.__name__, function.__defaults__, closure)
         copy.__kwdefaults__ = function.__kwdefaults__
@@ -112,7 +114,7 @@ class _Freezer:
 
 
 def _words(code: CodeType) -> object:
-    constants = [one for one in code.co_consts if not isinstance(one, CodeType)]
+    constants = [const for const in code.co_consts if not isinstance(const, CodeType)]
     return code.co_names, code.co_freevars, constants
 
 
@@ -120,7 +122,7 @@ def is_compiled_from(code: CodeType, source: str) -> bool:
     """Return whether `code` seems to be compiled from `source`, with or without loop guards."""
     with suppress(SyntaxError, KeyError):
         pair = _compiled(source, code.co_filename)[code.co_qualname, code.co_firstlineno]
-        return any(_is_alike(one, code) for one in pair)
+        return any(_is_alike(variant, code) for variant in pair)
     return False
 
 
@@ -134,16 +136,16 @@ def _guarded(code: CodeType) -> CodeType:
     return code
 
 
-def _is_alike(one: CodeType, other: CodeType) -> bool:
-    return _words(one) == _words(other) and _operators(one) == _operators(other)
+def _is_alike(code: CodeType, other: CodeType) -> bool:
+    return _words(code) == _words(other) and _operators(code) == _operators(other)
 
 
 def _operators(code: CodeType) -> list[str]:
-    return [one.argrepr for one in get_instructions(code) if one.opname.endswith("_OP")]
+    return [instr.argrepr for instr in get_instructions(code) if instr.opname.endswith("_OP")]
 
 
 @lru_cache(maxsize=4)
 def _compiled(source: str, filename: str) -> dict[tuple[str, int], tuple[CodeType, CodeType]]:
     plain = nested_code(compile(source, filename, "exec", dont_inherit=True))
     pairs = zip(plain, nested_code(compile_guarded(source, filename)), strict=True)
-    return {(one.co_qualname, one.co_firstlineno): (one, guarded) for one, guarded in pairs}
+    return {(code.co_qualname, code.co_firstlineno): (code, guarded) for code, guarded in pairs}

@@ -62,9 +62,9 @@ class NodeImporter:
                 # Undo the node's additions to `sys.path`, or the next node would find its helpers.
                 around = (self._folder / self._sources.main).parent.parent
                 sys.path[:] = [
-                    one
-                    for one in sys.path
-                    if one in search_path or not Path(one).resolve().is_relative_to(around)
+                    entry
+                    for entry in sys.path
+                    if entry in search_path or not Path(entry).resolve().is_relative_to(around)
                 ]
 
     @property
@@ -80,7 +80,10 @@ class NodeImporter:
 
     def _files_by_name(self) -> dict[str, str]:
         files, main = {self._reference: ""}, self._sources.main
-        folders = [*self._sources.modules, *(f"{one}/" for one in self._sources.names.values())]
+        folders = [
+            *self._sources.modules,
+            *(f"{location}/" for location in self._sources.names.values()),
+        ]
         for parts in (path.split("/") for path in folders):
             files |= {self._name_of("/".join(parts[:end])): "" for end in range(1, len(parts))}
         for path in sorted(self._sources.modules, key=lambda path: path.endswith("__init__.py")):
@@ -89,8 +92,8 @@ class NodeImporter:
             files[self._name_of(f"{splitext(main)[0]}-main")] = main
         return files
 
-    def _name_of(self, place: str) -> str:
-        parts = (part.replace(".", "-") for part in place.split("/") if part)
+    def _name_of(self, location: str) -> str:
+        parts = (part.replace(".", "-") for part in location.split("/") if part)
         return ".".join((self._reference, *parts))
 
     # --- for Python -------------------------------------------------------------------------
@@ -134,10 +137,14 @@ class NodeImporter:
         fromlist: Sequence[str] = (),
         level: int = 0,
     ) -> ModuleType:
-        own = name if level else self._own_name(name)
-        with nullcontext() if level or own in sys.modules else self.outside.watching(is_on=False):
-            module = builtins.__import__(own, globals, locals, fromlist, level)
-        if own != name and not fromlist:
+        resolved = name if level else self._own_name(name)
+        with (
+            nullcontext()
+            if level or resolved in sys.modules
+            else self.outside.watching(is_on=False)
+        ):
+            module = builtins.__import__(resolved, globals, locals, fromlist, level)
+        if resolved != name and not fromlist:
             return sys.modules[self._own_name(name.partition(".")[0])]
         return self._importlib if module is importlib else module
 
@@ -146,11 +153,11 @@ class NodeImporter:
 
     def _own_name(self, name: str) -> str:
         top, dot, rest = name.partition(".")
-        if (place := self._sources.names.get(top)) is None:
+        if (location := self._sources.names.get(top)) is None:
             if self.on_missing:
                 self.on_missing(name.split("."), False)
             return name
-        return self._name_of(place) + dot + rest
+        return self._name_of(location) + dot + rest
 
 
 def _open(*arguments: Any, **options: Any) -> Any:

@@ -31,7 +31,7 @@ def compile_guarded(source: str | ast.Module, filename: str) -> CodeType:
 def is_from_guard(error: BaseException) -> bool:
     """Return whether `error` was raised because a loop exceeded `MAX_ROUNDS` iterations."""
     frames = [frame for frame, _ in walk_tb(error.__traceback__)]
-    return any(one.f_locals.get("_rounds_", 0) > MAX_ROUNDS for one in frames[-1:])
+    return any(frame.f_locals.get("_rounds_", 0) > MAX_ROUNDS for frame in frames[-1:])
 
 
 def nested_code(code: CodeType) -> Iterator[CodeType]:

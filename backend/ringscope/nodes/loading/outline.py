@@ -59,9 +59,9 @@ class Outline:
 
     def follow(self, path: str) -> None:
         """Add the files that the file at `path` imports, including imports inside functions."""
-        for one in ast.walk(self._syntax[path]):
-            if isinstance(one, ast.Import | ast.ImportFrom):
-                for _, level, parts in _imports(one):
+        for node in ast.walk(self._syntax[path]):
+            if isinstance(node, ast.Import | ast.ImportFrom):
+                for _, level, parts in _imports(node):
                     self.find(parts, level, path)
 
     def find(self, parts: Sequence[str], level: int = 0, origin: str = "") -> tuple[str, list[str]]:
@@ -71,25 +71,25 @@ class Outline:
         relative import, `level` is the number of leading dots and `origin` is the importing file.
         """
         if not level:
-            place = self._place_of(parts[0])
-            return self.descend(place, parts[1:]) if place else ("", [*parts])
+            location = self._place_of(parts[0])
+            return self.descend(location, parts[1:]) if location else ("", [*parts])
         for _ in range(level):
             origin = dirname(origin)
         return self.descend(origin, parts, is_folder=True)
 
     def descend(
-        self, place: str, parts: Sequence[str], is_folder: bool = False
+        self, location: str, parts: Sequence[str], is_folder: bool = False
     ) -> tuple[str, list[str]]:
         """Resolve `parts` inside the module or package at `location`. Return the same as `find`."""
-        is_package = self._is_package(place)
-        if not (is_package or is_folder) and self._has(f"{place}.py"):
-            self.add_file(f"{place}.py")
-            return f"{place}.py", [*parts]
-        file = join(place, "__init__.py") if is_package else ""
+        is_package = self._is_package(location)
+        if not (is_package or is_folder) and self._has(f"{location}.py"):
+            self.add_file(f"{location}.py")
+            return f"{location}.py", [*parts]
+        file = join(location, "__init__.py") if is_package else ""
         if file:
             self.add_file(file)
-        if parts and any(self._has(join(place, parts[0] + end)) for end in (".py", "")):
-            inner, rest = self.descend(join(place, parts[0]), parts[1:])
+        if parts and any(self._has(join(location, parts[0] + end)) for end in (".py", "")):
+            inner, rest = self.descend(join(location, parts[0]), parts[1:])
             if inner:
                 return inner, rest
         return file, [*parts]
@@ -99,9 +99,11 @@ class Outline:
 
         The list is empty if `main` defines no node.
         """
-        classes = [one for one in _statements(self._syntax[self.main]) if type(one) is ast.ClassDef]
-        found = (self._lineage(self.main, [one.name], _MAX_STEPS) for one in reversed(classes))
-        files = next((one for one in found if one is not None), None)
+        classes = [
+            stmt for stmt in _statements(self._syntax[self.main]) if type(stmt) is ast.ClassDef
+        ]
+        found = (self._lineage(self.main, [cls.name], _MAX_STEPS) for cls in reversed(classes))
+        files = next((paths for paths in found if paths is not None), None)
         text = self.modules[self.main]
         if files is None and "ringscope" in text and _NODE_CLASS.search(text):
             return [self.main]
@@ -109,16 +111,16 @@ class Outline:
 
     def _lineage(self, path: str, name: Sequence[str], steps: int) -> list[str] | None:
         """Return the files that define the class `name` and its bases, or None if it is no node."""
-        for one in _statements(self._syntax[path]) if name and steps else ():
+        for stmt in _statements(self._syntax[path]) if name and steps else ():
             meanings: list[tuple[str, list[str]]] = []
-            match one:
-                case ast.ClassDef() if [one.name] == name:
-                    meanings = [(path, _dotted(base)) for base in one.bases]
+            match stmt:
+                case ast.ClassDef() if [stmt.name] == name:
+                    meanings = [(path, _dotted(base)) for base in stmt.bases]
                 case ast.Assign(targets=[ast.Name(id=alias)]) if alias == name[0]:
-                    meanings = [(path, [*_dotted(one.value), *name[1:]])]
+                    meanings = [(path, [*_dotted(stmt.value), *name[1:]])]
                 case ast.Import() | ast.ImportFrom():
-                    for alias, level, parts in _imports(one):
-                        is_plain = isinstance(one, ast.Import) and alias == parts[0]
+                    for alias, level, parts in _imports(stmt):
+                        is_plain = isinstance(stmt, ast.Import) and alias == parts[0]
                         whole = [*parts, *name[alias != "*" :]] if not is_plain else [*name]
                         if alias in (name[0], "*") and whole:
                             if not level and whole[0] == "ringscope" and whole[-1] in _BASES:
@@ -126,7 +128,7 @@ class Outline:
                             meanings.append(self.find(whole, level, path))
             for file, inner in meanings:
                 if file and (found := self._lineage(file, inner, steps - 1)) is not None:
-                    return [path, *found] if isinstance(one, ast.ClassDef) else found
+                    return [path, *found] if isinstance(stmt, ast.ClassDef) else found
         return None
 
     def _is_package(self, folder: str) -> bool:
@@ -140,16 +142,16 @@ class Outline:
         """Return the path that `import name` resolves to, or None if it is not the user's code."""
         if name in self.names or _is_built_in(name):
             return self.names.get(name)
-        places = [join(root, name) for root in self.roots]
-        for place in places:
-            file = f"{place}.py"
-            if self._is_package(place) or (
+        locations = [join(root, name) for root in self.roots]
+        for location in locations:
+            file = f"{location}.py"
+            if self._is_package(location) or (
                 self._has(file) and not self._only_has_name_of_library(name, file)
             ):
-                return self.names.setdefault(name, place)
-        for place in places:  # As in Python, a folder without `__init__.py` comes last.
-            if self._has(place) and self._listing(place) and not _is_installed(name):
-                return self.names.setdefault(name, place)
+                return self.names.setdefault(name, location)
+        for location in locations:  # As in Python, a folder without `__init__.py` comes last.
+            if self._has(location) and self._listing(location) and not _is_installed(name):
+                return self.names.setdefault(name, location)
         return None
 
     def _only_has_name_of_library(self, name: str, file: str) -> bool:
@@ -186,21 +188,21 @@ def _parse(text: str) -> ast.Module:
 
 def _imports(statement: ast.Import | ast.ImportFrom) -> Iterator[tuple[str, int, list[str]]]:
     """Yield (bound name, relative import level, parts of the dotted target) for each import."""
-    for one in statement.names:
+    for alias in statement.names:
         if isinstance(statement, ast.Import):
-            yield one.asname or one.name.partition(".")[0], 0, one.name.split(".")
+            yield alias.asname or alias.name.partition(".")[0], 0, alias.name.split(".")
         else:
             module = statement.module.split(".") if statement.module else []
-            goal = module if one.name == "*" else [*module, one.name]
-            yield one.asname or one.name, statement.level, goal
+            target = module if alias.name == "*" else [*module, alias.name]
+            yield alias.asname or alias.name, statement.level, target
 
 
 def _statements(block: ast.AST) -> Iterator[ast.AST]:
     """Yield the top-level statements of a module, including those inside `if` and `try`."""
-    for one in ast.iter_child_nodes(block):
-        yield one
-        if isinstance(one, ast.If | ast.Try | ast.ExceptHandler):
-            yield from _statements(one)
+    for child in ast.iter_child_nodes(block):
+        yield child
+        if isinstance(child, ast.If | ast.Try | ast.ExceptHandler):
+            yield from _statements(child)
 
 
 def _dotted(expression: ast.expr) -> list[str]:

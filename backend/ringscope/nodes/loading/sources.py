@@ -47,7 +47,7 @@ class NodeSources(msgspec.Struct, frozen=True, omit_defaults=True):
         try:
             found = msgspec.json.decode(text.removeprefix(_HEADER), type=cls)
             paths = (*found.modules, *found.data, *found.folders.values())
-            paths += tuple(one.removesuffix("/") for one in found.listed)
+            paths += tuple(path.removesuffix("/") for path in found.listed)
             if found.main in found.modules and all(map(_is_inside, paths)):
                 return found
         except msgspec.DecodeError:

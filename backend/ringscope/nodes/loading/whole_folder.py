@@ -27,7 +27,7 @@ class FolderContent(NamedTuple):
     paths: list[Path]
 
 
-def read_folder(folder: Path, room: int) -> FolderContent:
+def read_folder(folder: Path, capacity: int) -> FolderContent:
     """Read all Python files below `folder`, and as many small files as fit in `capacity` bytes.
 
     The Python files count towards `capacity`. Raises `ScenarioError` if the folder cannot be read
@@ -37,14 +37,14 @@ def read_folder(folder: Path, room: int) -> FolderContent:
         paths = [*_paths(folder)]
         sizes = {path: path.stat().st_size for path in paths if path.is_file()}
         found = FolderContent(
-            {}, [f"{one.as_posix()}/" for one in paths if one not in sizes], paths
+            {}, [f"{path.as_posix()}/" for path in paths if path not in sizes], paths
         )
         # Sort by `parts`, because on Windows the paths themselves compare case-insensitively.
-        for path in sorted(sizes, key=lambda one: (one.suffix != ".py", sizes[one], one.parts)):
-            if path.suffix != ".py" and sizes[path] > min(MAX_DATA, room):
+        for path in sorted(sizes, key=lambda file: (file.suffix != ".py", sizes[file], file.parts)):
+            if path.suffix != ".py" and sizes[path] > min(MAX_DATA, capacity):
                 found.listed.append(path.as_posix())
             elif not _is_scenario(path, content := path.read_bytes()):
-                found.files[path.as_posix()], room = content, room - len(content)
+                found.files[path.as_posix()], capacity = content, capacity - len(content)
     except OSError as error:
         raise ScenarioError(f"{error.filename}: cannot be read ({error.strerror})") from None
     return found
@@ -52,13 +52,13 @@ def read_folder(folder: Path, room: int) -> FolderContent:
 
 def _paths(top: Path) -> Iterator[Path]:
     count = 0
-    for place, folders, files in os.walk(top):
-        folders[:] = sorted(one for one in folders if not _is_foreign(Path(place, one)))
-        names = sorted(one for one in files if _is_plain(one) and not one.endswith(_OUTPUT))
+    for parent, folders, files in os.walk(top):
+        folders[:] = sorted(name for name in folders if not _is_foreign(Path(parent, name)))
+        names = sorted(name for name in files if _is_plain(name) and not name.endswith(_OUTPUT))
         if (count := count + 1 + len(names)) > MAX_FILES:
             raise ScenarioError(f"{top}: has more than {MAX_FILES:,} files; name a smaller folder")
-        yield Path(place)
-        yield from filter(Path.is_file, (Path(place, name) for name in names))
+        yield Path(parent)
+        yield from filter(Path.is_file, (Path(parent, name) for name in names))
 
 
 def _is_plain(name: str) -> bool:

@@ -70,7 +70,7 @@ class ProgramCode(NodeCode):
         check_system(sources.main)
         self.files, self.class_name = sources, cls.__name__
         self.settings = settings = settings_of(sources.main, declared := own_members(cls, Node))
-        if not all(one in sources.folders for one in settings.folders):
+        if not all(name in sources.folders for name in settings.folders):
             raise ScenarioError(f"{sources.main}: this copy lacks its program; name the original")
         super().__init__(reference, _with_clients(cls), sources, scenario)
         del LOADED[reference]  # It is registered again once the trial has succeeded.
@@ -83,18 +83,20 @@ class ProgramCode(NodeCode):
             # Before release 0.11 these names were free, so the class may use them for itself.
             if not self._mentions.has_name(attribute):
                 self.mistake = f"{sources.main}: {error}"
-        is_bound = bool(settings.detects_within)
+        has_bounds = bool(settings.detects_within)
         guesses = declared.get(
-            "keeps_members", is_bound or not (self.operations or "view" in declared)
+            "keeps_members", has_bounds or not (self.operations or "view" in declared)
         )
         self.pace = pace = self._measured(settings.member_list or "*" * guesses)
         self.mistake = self.mistake or pace.refusal or None
         has_lists, uses_disk = bool(pace.member_list), bool(declared.get("uses_disk"))
-        self.features = self.assumed_features = FeatureUse(has_lists, has_lists, False, uses_disk)
-        is_named = bool(settings.member_list) or pace.member_list == "view" or is_bound
+        self.features = self.assumed_features = FeatureUse(
+            keeps_members=has_lists, uses_members=has_lists, uses_ring=False, uses_disk=uses_disk
+        )
+        is_named = bool(settings.member_list) or pace.member_list == "view" or has_bounds
         self.judges_lists = has_lists and (is_named or bool(pace.detected) or pace.needs_kill)
         self.unjudged = "" if self.judges_lists else self._why_unjudged(declared)
-        if not any(type(one) is Assumptions for one in declared.values()):
+        if not any(type(value) is Assumptions for value in declared.values()):
             is_detector = has_lists and not self.operations
             self.assumptions = _OF_A_DETECTOR if is_detector else Assumptions(restarts=uses_disk)
         if self.recovery.ticks is None:
@@ -109,14 +111,14 @@ class ProgramCode(NodeCode):
     def _check_operations(self, declared: dict[str, Any]) -> None:
         for kind in self.operations:
             if not isinstance(self.workload, DeclaredWorkload):
-                cure = 'name the workload that it belongs to, as in workload = "lin-kv"'
-                raise ScenarioError(f"{self.files.main}: the class has a method {kind}; {cure}")
+                fix = 'name the workload that it belongs to, as in workload = "lin-kv"'
+                raise ScenarioError(f"{self.files.main}: the class has a method {kind}; {fix}")
             names = ["self", *self.workload.parameters(kind)]
             try:
                 signature(declared[kind]).bind(*names)
             except TypeError:
-                cure = f"write def {kind}({', '.join(names)}), which returns the answer"
-                raise ScenarioError(f"{self.files.main}: in a Program, {cure}") from None
+                fix = f"write def {kind}({', '.join(names)}), which returns the answer"
+                raise ScenarioError(f"{self.files.main}: in a Program, {fix}") from None
 
     def describe_build(self) -> str:
         """Return a sentence with the results of the trial run, such as the length of a tick."""
@@ -128,8 +130,8 @@ class ProgramCode(NodeCode):
             "answers clients after" if self.operations else "forms its group in": pace.settled,
             "notices a crash in": pace.detected,
         }
-        measured = ((what, ticks) for what, ticks in times.items() if ticks is not None)
-        seen += (f"it {what} {seconds_of(ticks, pace.tick_ms)}" for what, ticks in measured)
+        measured = ((phrase, ticks) for phrase, ticks in times.items() if ticks is not None)
+        seen += (f"it {phrase} {seconds_of(ticks, pace.tick_ms)}" for phrase, ticks in measured)
         return f"{self.name}: {'; '.join(seen)}."
 
     # --- times ----------------------------------------------------------------------------------
@@ -183,16 +185,16 @@ class ProgramCode(NodeCode):
 
     def _measured(self, member_list: str) -> Pace:
         """Return the results of the trial run, which are cached in memory and on disk."""
-        ours = [one.read_bytes() for one in sorted(GUEST.parent.rglob("*.py"))]
-        key = sha256(repr((self.reference, self.settings.python, ours)).encode()).hexdigest()
-        kept = [folder / key for folder in _pace_folders()]
-        for path in kept if key not in _PACES else ():
+        own_sources = [path.read_bytes() for path in sorted(GUEST.parent.rglob("*.py"))]
+        key = sha256(repr((self.reference, self.settings.python, own_sources)).encode()).hexdigest()
+        cache_files = [folder / key for folder in _pace_folders()]
+        for path in cache_files if key not in _PACES else ():
             with suppress(OSError, msgspec.DecodeError):
                 _PACES[key] = msgspec.json.decode(path.read_bytes(), type=Pace)
         if key not in _PACES:
             kills = not self.assumptions.power_cuts
             _PACES[key] = measure(self, self.size, member_list, self._calls, kills)
-            for path in kept:
+            for path in cache_files:
                 with suppress(OSError):
                     path.parent.mkdir(parents=True, exist_ok=True)
                     path.write_bytes(msgspec.json.encode(_PACES[key]))
@@ -207,9 +209,9 @@ class ProgramCode(NodeCode):
     def _calls(self) -> Iterator[tuple[str, list[Any]]]:
         """Yield the operations of `_requests` as (method name, arguments) pairs."""
         workload = cast(DeclaredWorkload, self.workload)
-        for one in self._requests():
-            key = [one.key] if workload.has_keys else []
-            yield one.kind, [*key, *workload.arguments(one.kind, one.words)]
+        for op in self._requests():
+            key = [op.key] if workload.has_keys else []
+            yield op.kind, [*key, *workload.arguments(op.kind, op.words)]
 
     def _why_unjudged(self, declared: dict[str, Any]) -> str:
         pace, how = self.pace, "name it in member_list, or return members from a method view"
@@ -261,7 +263,7 @@ class ProgramCode(NodeCode):
         """Return the default scenario: a crash after start-up, and operations around it."""
         first, gap = self.settle_ticks, dict(self.defaults)["OPERATION_TIMEOUT"]
         ticks = [first + n * gap for n in range(3)] + [first + 400 + n * 10 for n in range(5)]
-        lines = [(tick, one.text) for tick, one in zip(ticks, self._requests(), strict=False)]
+        lines = [(tick, op.text) for tick, op in zip(ticks, self._requests(), strict=False)]
         if (victim := choose_crash(self.assumptions, self.size)) and self.size > 2:
             verb = "FAIL" if self.assumptions.power_cuts else "KILL"
             lines.append((first + 3 * gap * bool(lines), f"{verb} {victim}"))
@@ -288,6 +290,8 @@ def _with_clients(cls: type[Node]) -> type[Node]:
     members = own_members(cls, Node)
     workload = members.get("workload", "store")
     model = WORKLOADS.get(workload) if isinstance(workload, str) else workload
-    kinds = [name for name, one in members.items() if isfunction(one) and hasattr(model, name)]
+    kinds = [
+        name for name, member in members.items() if isfunction(member) and hasattr(model, name)
+    ]
     handlers: dict[str, Callable[..., None]] = dict.fromkeys(kinds, lambda self, client, *_: None)
     return type(cls.__name__, (cls,), {**handlers, "__module__": cls.__module__})

@@ -57,19 +57,22 @@ def guess_class(folder: Path, named: str) -> tuple[str, list[Guess]]:
             f"{folder}: has no file of Python; only such a program can be the peers"
         )
     main = max(modules, key=lambda path: _score(path, modules))
-    source = "\n".join(modules[one] for one in _reached(main, modules))
+    source = "\n".join(modules[file] for file in _reached(main, modules))
     data = (text for path, text in texts.items() if _is_data(Path(path), source))
-    places = [*_places("\n".join([source, *data]))]
+    addresses = [*_places("\n".join([source, *data]))]
     [(port, _)] = Counter(_PORT.findall(source)).most_common(1) or [("9000", 0)]
-    known = {one.name: one.value for one in places} | {"port": port}
+    known = {guess.name: guess.value for guess in addresses} | {"port": port}
     if re.search(r"(?i)introducer\w*\.r?split\(':'", source):
         known["introducer"] = "{host}:{port}"
     arguments = [*_arguments(modules[main], known)]
     reason = "the likeliest main file" + (", and its arguments by their names" if arguments else "")
-    guesses = [Guess("command", json.dumps(" ".join([main, *arguments])), reason), *places]
+    guesses = [Guess("command", json.dumps(" ".join([main, *arguments])), reason), *addresses]
     guesses += _commands(source) if re.search(r"input\(|stdin", source) else ()
     name = "".join(map(str.capitalize, re.findall("[A-Za-z][A-Za-z0-9]*", folder.name))) or "Mine"
-    lines = [f"folder = {json.dumps(named)}", *(f"{one.name} = {one.value}" for one in guesses)]
+    lines = [
+        f"folder = {json.dumps(named)}",
+        *(f"{guess.name} = {guess.value}" for guess in guesses),
+    ]
     body = "".join(f"    {line}\n" for line in lines)
     return f"import ringscope as rs\n\n\nclass {name}(rs.Program):\n{body}", guesses
 
@@ -113,12 +116,12 @@ def _reached(main: str, modules: Mapping[str, str]) -> list[str]:
         words = {
             *re.findall(r"\w+", " ".join(re.findall(r"(?m)^\s*(?:from|import) .*", modules[path])))
         }
-        found += (one for one in modules if Path(one).stem in words and one not in found)
+        found += (file for file in modules if Path(file).stem in words and file not in found)
     return found
 
 
 def _score(path: str, modules: Mapping[str, str]) -> tuple[object, ...]:
-    source = "".join(modules[one] for one in _reached(path, modules))
+    source = "".join(modules[file] for file in _reached(path, modules))
     is_imported = any(path in _reached(other, modules)[1:] for other in modules if other != path)
     is_tool = re.search("client|test|setup|plot|grep|log|kill|control", path)
     serves = re.search(r"\.bind\(|start_server|create_\w+_endpoint|\.run\(|Server\(", source)
@@ -161,49 +164,49 @@ def _places(text: str) -> Iterator[Guess]:
         yield Guess("ports", value, "it names localhost, and no other host")
 
 
-def _arguments(text: str, places: Mapping[str, str]) -> Iterator[str]:
+def _arguments(text: str, known: Mapping[str, str]) -> Iterator[str]:
     """Guess the command-line arguments from the use of `argparse`, `getopt` and `sys.argv`."""
     nodes = ast.walk(tree) if (tree := _tree_of(text)) else ()
-    calls = [one for one in nodes if isinstance(one, ast.Call) and one.args]
+    calls = [node for node in nodes if isinstance(node, ast.Call) and node.args]
     for call in sorted(calls, key=lambda call: call.lineno):
         if getattr(call.func, "attr", "") == "add_argument":
             name = ast.unparse(call.args[-1]).strip("'")
-            options = {one.arg: ast.unparse(one.value) for one in call.keywords}
+            options = {kw.arg: ast.unparse(kw.value) for kw in call.keywords}
             if name[0] == "-" and options.get("required") == "True":
-                yield from (name, _value(name, places))
+                yield from (name, _value(name, known))
             elif name[0] != "-" and options.get("nargs") not in ("'?'", "'*'"):
-                yield _value(name, places)
+                yield _value(name, known)
         elif ast.unparse(call.func).endswith("getopt"):
             for name in re.findall(r"'([\w-]+)='", ast.unparse(call)):
-                if (value := _value(name, places)) != name.upper():
+                if (value := _value(name, known)) != name.upper():
                     yield from (f"--{name}", value)
     taken = {int(at): name for name, at in re.findall(r"(\w+) *=[^=\n]*?argv\[([1-9])\]", text)}
-    for place in range(1, 1 + max(taken, default=0)):
-        yield _value(taken.get(place, "argument"), places)
+    for position in range(1, 1 + max(taken, default=0)):
+        yield _value(taken.get(position, "argument"), known)
 
 
-def _value(name: str, places: Mapping[str, str]) -> str:
+def _value(name: str, known: Mapping[str, str]) -> str:
     """Guess the value of a command-line argument from its name, or return the name in capitals.
 
     `known` has the settings guessed so far, the most common `port`, and perhaps the format of the
     `introducer` argument.
     """
     words = {*re.findall("[a-z]+", re.sub("(?<=[a-z])(?=[A-Z])", "_", name).lower())}
-    is_local = "ports" in places
+    is_local = "ports" in known
     if words & {"introducer", "intro", "seed", "contact", "bootstrap", "leader"}:
-        first = re.search(r"\d+", places["ports"]) if is_local else None
-        host = places.get("hosts", '"vm{n}"').split('"')[1].format(n=1)
-        port = first[0] if first else places["port"]
+        first = re.search(r"\d+", known["ports"]) if is_local else None
+        host = known.get("hosts", '"vm{n}"').split('"')[1].format(n=1)
+        port = first[0] if first else known["port"]
         host = "127.0.0.1" if is_local else host
-        form = "{port}" if "port" in words else places.get("introducer", "{host}")
+        form = "{port}" if "port" in words else known.get("introducer", "{host}")
         return form.format(host=host, port=port)
     if "port" in words:
-        return "{port}" if is_local else places["port"]
-    for some, value in (
+        return "{port}" if is_local else known["port"]
+    for keywords, value in (
         ({"ip", "address", "addr"}, "{ip}"),
         ({"host", "hostname"}, "{host}"),
         ({"id", "number", "num", "index", "vm", "name"}, "{n}"),
     ):
-        if words & some:
+        if words & keywords:
             return value
     return name.strip("-").upper()

@@ -109,7 +109,7 @@ class Life:
             "hosts": settings.hosts, "ips": settings.ips, "ports": settings.ports,
             "member_list": birth.member_list, "class": version.class_name,
             "file": files.main.rpartition("/")[2], "source": files.modules[files.main],
-            "left_out": [one.removeprefix(top) for one in files.listed if not one.endswith("/")],
+            "left_out": [path.removeprefix(top) for path in files.listed if not path.endswith("/")],
         }  # fmt: skip
         if birth.is_faithful:  # The digests under older rules do not include this key.
             self._setup["is_faithful"] = True
@@ -184,16 +184,19 @@ class Life:
         if type(replies[1]) is str:
             raise ScenarioError(replies[1])
         first, second = (
-            [*(one for *_, some in steps for one in some if one[0] != "printed"), ("wake", wake)]
+            [
+                *(rec for *_, records in steps for rec in records if rec[0] != "printed"),
+                ("wake", wake),
+            ]
             for wake, steps in replies
         )
         if first != second:
             pair = next(pair for pair in zip(first, second, strict=False) if pair[0] != pair[1])
-            what = next(
-                (f"sends at {one[3]}" for one in pair if one[0] == "sent" and one[3]), "does"
+            verb = next(
+                (f"sends at {rec[3]}" for rec in pair if rec[0] == "sent" and rec[3]), "does"
             )
             raise ScenarioError(
                 f"{self._version.files.main}: the program does not play the same run twice: what "
-                f"peer {self._peer} {what} after {request[0] * self._setup['tick_ms'] / 1000:g} s "
+                f"peer {self._peer} {verb} after {request[0] * self._setup['tick_ms'] / 1000:g} s "
                 f"differs; {REPEAT_ADVICE}"
             )

@@ -60,8 +60,10 @@ def folders_of_siblings(reference: str) -> list[Path]:
     """Return the folders that the other worker processes use for this program version."""
     family, top = _family(reference), gettempdir()
     with suppress(OSError):
-        names = [one for one in os.listdir(top) if one.startswith(family)]
-        return [Path(top, one) for one in names if not one.startswith(f"{family}-{os.getpid()}-")]
+        names = [name for name in os.listdir(top) if name.startswith(family)]
+        return [
+            Path(top, name) for name in names if not name.startswith(f"{family}-{os.getpid()}-")
+        ]
     return []
 
 
@@ -78,8 +80,8 @@ class Machine:
         self.close = weakref.finalize(self, _end, self._templates, self._root, os.getpid())
         sources.write(self._root / "files")
         (self._root / "compiled").mkdir()
-        places = [*(sources.folders[one] for one in settings.folders), dirname(sources.main)]
-        self._roots = [os.path.normpath(self._root / "files" / one) for one in places]
+        folders = [*(sources.folders[name] for name in settings.folders), dirname(sources.main)]
+        self._roots = [os.path.normpath(self._root / "files" / path) for path in folders]
         self.folder, self.tape = self._roots[0], TapeFile(self._root)
 
     def start(self, peer: int) -> "Process":
@@ -93,7 +95,7 @@ class Machine:
     def _template(self, seed: int) -> tuple[socket.socket, "subprocess.Popen[bytes]"]:
         if seed not in self._templates:
             ours, theirs = socket.socketpair()
-            scripts = [join(self.folder, one) for one in self._settings.scripts]
+            scripts = [join(self.folder, script) for script in self._settings.scripts]
             arguments = theirs.fileno(), str(self._root), PATIENCE, self._roots, scripts
             start = _START.format(init=str(GUEST / "__init__.py"), arguments=arguments)
             # On macOS, a forked process must not ask the system for proxies.

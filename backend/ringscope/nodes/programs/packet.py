@@ -54,8 +54,8 @@ class Packet(NodeMessage):
         parts = content, self.place and f"sent by {self.place}"
         return f"{self.kind}({', '.join(filter(None, parts))})"
 
-    def _data(self, most: int) -> str:
-        text = " ".join(self.body[:most].decode(errors="replace").split())
+    def _data(self, max_bytes: int) -> str:
+        text = " ".join(self.body[:max_bytes].decode(errors="replace").split())
         if not text.isprintable() or "\ufffd" in text[:-1]:
             return f"{len(self.body):,} bytes"
-        return text + "…" * (len(self.body) > most)
+        return text + "…" * (len(self.body) > max_bytes)

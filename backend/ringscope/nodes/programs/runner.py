@@ -62,7 +62,7 @@ class ProgramRunner(NodeRunner):
 
     def leave(self, now: int, deadline: int) -> None:
         """Ask the program to leave the group in its next turn."""
-        says_goodbye = any(self._program.members.get(one) for one in ("leave", "leaves"))
+        says_goodbye = any(self._program.members.get(name) for name in ("leave", "leaves"))
         self._leaves_until = now + self._program.ticks(_LEAVING * says_goodbye)
         self._request("leave")
 
@@ -127,7 +127,7 @@ class ProgramRunner(NodeRunner):
                     self._show(view)
                 case "lists", lists:
                     listed = lists.get(self._program.pace.member_list, ((), ()))
-                    members, suspects = ({*one} & {*host.peers} for one in listed)
+                    members, suspects = ({*ids} & {*host.peers} for ids in listed)
                     self.node.members = members
                     vars(self.node).update({"suspects": suspects} if lists else {})
                 case "answer", client, is_done, value:
@@ -150,7 +150,7 @@ class ProgramRunner(NodeRunner):
 
     def _show(self, view: dict[Any, Any]) -> None:
         """Copy the entries of `view` to the node's attributes, and delete those that are gone."""
-        shown = {str(name): one for name, one in view.items() if name not in Node.__slots__}
+        shown = {str(name): value for name, value in view.items() if name not in Node.__slots__}
         for name in self._shown - {*shown}:
             del vars(self.node)[name]
         vars(self.node).update(shown)

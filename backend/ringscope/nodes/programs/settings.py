@@ -98,7 +98,7 @@ def _settings(members: Mapping[str, Any]) -> Settings:
 def _misspelt(members: Mapping[str, Any]) -> Iterator[tuple[str, str, str]]:
     """Yield (attribute, intended setting, error message) for each misspelt setting."""
     known = {*_NAMES, "properties", "tolerates", "workload", "view", "prepare", "leave"}
-    for name in (one for one in members if one not in known and not isfunction(members[one])):
+    for name in (key for key in members if key not in known and not isfunction(members[key])):
         meant = name.islower() and suggest(name, _NAMES, _MEANT)
         if meant and meant not in members:
             yield name, meant, f"a Program has no setting {name}; did you mean {meant}?"
@@ -119,7 +119,7 @@ def _bounds(members: Mapping[str, Any]) -> tuple[float, float] | None:
     if (given := members.get("detects_within")) is None:
         return None
     pair = given if isinstance(given, list | tuple) else (given, given)
-    are_numbers = len(pair) == 2 and all(type(one) in (int, float) for one in pair)
+    are_numbers = len(pair) == 2 and all(type(bound) in (int, float) for bound in pair)
     example = "5, 10 for the seconds until the first list, and until all (at most 600)"
     _expect(are_numbers and 0 < pair[0] <= pair[1] <= 600, "detects_within", example)
     if members.get("keeps_members") is False:
@@ -141,25 +141,29 @@ def _filled(name: str, text: Any, example: str, **values: object) -> str:
     try:
         return str(text.format(**values))
     except (LookupError, ValueError, AttributeError):
-        known = ", ".join(f"{{{one}}}" for one in values)
+        known = ", ".join(f"{{{key}}}" for key in values)
         raise ValueError(f"{name} may have only {known}; write other braces twice") from None
 
 
-def _by_peer(members: Mapping[str, Any], name: str, usual: str) -> list[str]:
-    given = members.get(name, usual)
+def _by_peer(members: Mapping[str, Any], name: str, default: str) -> list[str]:
+    given = members.get(name, default)
     if not isinstance(given, list | tuple):
-        given = [_filled(name, given, usual, n=n) for n in range(1, MAX_PEERS + 1)]
-    _expect(given and all(isinstance(one, str) and one for one in given), name, f'"{usual}"')
-    short = {one if name == "ips" else one.partition(".")[0] for one in given}
+        given = [_filled(name, given, default, n=n) for n in range(1, MAX_PEERS + 1)]
+    _expect(given and all(isinstance(item, str) and item for item in given), name, f'"{default}"')
+    short = {item if name == "ips" else item.partition(".")[0] for item in given}
     if len(short) < len(given):
-        raise ValueError(f'{name} must differ from peer to peer, as in "{usual}"; else write ports')
+        raise ValueError(
+            f'{name} must differ from peer to peer, as in "{default}"; else write ports'
+        )
     return [*given]
 
 
 def _ports(given: Any) -> list[list[int]]:
     _expect(isinstance(given, list | tuple | range), "ports", "range(5001, 5011)")
-    ports = [[*one] if isinstance(one, list | tuple) else [one] for one in given[:MAX_PEERS]]
-    every = [port for some in ports for port in some]
-    are_ports = all(ports) and all(type(one) is int and 0 < one < 65536 for one in every)
+    ports = [
+        [*entry] if isinstance(entry, list | tuple) else [entry] for entry in given[:MAX_PEERS]
+    ]
+    every = [port for of_peer in ports for port in of_peer]
+    are_ports = all(ports) and all(type(port) is int and 0 < port < 65536 for port in every)
     _expect(are_ports and len({*every}) == len(every), "ports", "range(5001, 5011)")
     return ports

@@ -146,8 +146,8 @@ class _Trial:
         self._limit = ""
 
     def close(self) -> None:
-        for life in self._lives.values():
-            life.close()
+        for incarnation in self._lives.values():
+            incarnation.close()
 
     def _ticks(self, seconds: float) -> int:
         return ceil(seconds * 1000 / self._tick_ms)
@@ -167,11 +167,11 @@ class _Trial:
         names = sorted(filterfalse(self._is_copy, self._lists), key=self._rank)
         if gives_up and not self._has_clients and not {*self._complete} - self._unsteady:
             return Pace(self._tick_ms)
-        size, complete = len(self._peers), [one for one in names if one in self._complete]
+        size, complete = len(self._peers), [var for var in names if var in self._complete]
         detected = self._crash(complete, size // 2 + 1, kills)
-        likely = [one for one in names if one in detected or self._is_named(one)]
-        likely += (one for one in names if one in self._growing and one in self._complete)
-        name = next((one for one in likely if one in detected), likely[0] if likely else "")
+        likely = [var for var in names if var in detected or self._is_named(var)]
+        likely += (var for var in names if var in self._growing and var in self._complete)
+        name = next((var for var in likely if var in detected), likely[0] if likely else "")
         if name and not self._has_clients:
             settled = self._complete.get(name)
         pace = Pace(
@@ -180,7 +180,7 @@ class _Trial:
             self._has_connections,
         )  # fmt: skip
         is_kept = name in complete and name not in detected and not kills
-        if is_kept and self._has_connections and size > 2 and self._crash([name], size, True):
+        if is_kept and self._has_connections and size > 2 and self._crash([name], size, kills=True):
             return msgspec.structs.replace(pace, needs_kill=True)
         return pace
 
@@ -208,7 +208,7 @@ class _Trial:
             settled, _ = self._service()
             return settled is not None and not self._unanswered() and self._now > settled + quiet
         named = [*filter(self._is_named, self._lists)]
-        is_formed = any(one in self._complete for one in named or self._lists)
+        is_formed = any(var in self._complete for var in named or self._lists)
         # No member list is expected.
         is_formed |= not (self._lists or self._member_list or self._view_error)
         return is_formed and self._now > self._grown + quiet
@@ -221,7 +221,7 @@ class _Trial:
 
     def _is_copy(self, name: str) -> bool:
         """Return whether `name` is a local variable that probably just holds a received list."""
-        has_better = any(self._is_named(one) and not one.endswith(LOCAL) for one in self._complete)
+        has_better = any(self._is_named(var) and not var.endswith(LOCAL) for var in self._complete)
         is_doubtful = name in self._losses and not self._version.settings.member_list
         return name.endswith(LOCAL) and (has_better or is_doubtful)
 
@@ -234,14 +234,14 @@ class _Trial:
         since, detected, requests = self._now, dict[str, int](), [(victim, KILL)] * kills
         if not kills:
             self._wakes.pop(victim, None)
-        names = [one for one in names if one not in self._unsteady or self._is_named(one)]
+        names = [var for var in names if var not in self._unsteady or self._is_named(var)]
         unsteady = {*self._unsteady}
         # Wait less for other variables, because they may be constants.
         end = since + self._ticks(_DETECTING if any(map(self._is_named, names)) else _SETTLING)
         while names and names[0] not in detected and self._now < end:
             self._step(requests if self._now == since else [])
             for name in names:
-                others = (self._lists[name].get(one, ()) for one in self._wakes if one != victim)
+                others = (self._lists[name].get(peer, ()) for peer in self._wakes if peer != victim)
                 if not any(victim in members for members in others):
                     detected.setdefault(name, self._now - since)
         self._unsteady = unsteady
@@ -264,14 +264,16 @@ class _Trial:
             first.setdefault(peer, tick + waited)
         since = max(first.values(), default=0)
         later = [
-            one for client, one in self._waited.items() if self._clients[client - 1][0] >= since
+            wait for client, wait in self._waited.items() if self._clients[client - 1][0] >= since
         ]
         longest = max(later or self._waited.values(), default=None)
         return since if len(first) == len(self._peers) else None, longest
 
     def _unanswered(self) -> set[str]:
         """Return the kinds of operation that have never been answered."""
-        return {*self._version.operations} - {self._clients[one - 1][2] for one in self._waited}
+        return {*self._version.operations} - {
+            self._clients[client - 1][2] for client in self._waited
+        }
 
     def check_operations(self) -> None:
         """Raise `ScenarioError` if an operation raised in the user's class and was never answered.
@@ -299,7 +301,10 @@ class _Trial:
         check_time()
         inboxes, self._inboxes = self._inboxes, defaultdict(list)
         for peer, wake in [*self._wakes.items()]:
-            asked, packets = [one for at, one in requests if at == peer], inboxes.get(peer, [])
+            asked, packets = (
+                [request for at, request in requests if at == peer],
+                inboxes.get(peer, []),
+            )
             if asked or packets or (wake is not None and wake <= self._now):
                 self._wakes[peer], steps = self._lives[peer].turn(self._now, 0, packets, asked)
                 for *_, records in steps:
@@ -348,5 +353,5 @@ class _Trial:
             self._growing.add(name)
         if members - before and name not in self._complete and name not in self._unsteady:
             self._grown = self._now
-        if all(len(lists.get(one, ())) == len(self._peers) for one in self._peers):
+        if all(len(lists.get(other, ())) == len(self._peers) for other in self._peers):
             self._complete.setdefault(name, self._now)
