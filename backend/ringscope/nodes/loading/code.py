@@ -165,14 +165,12 @@ class NodeCode:
         if workload.judge_cure:
             notes.append(f"{workload.name}: t{workload.judge_cure[1:-1]}")
 
-    def _adopt_layout(self, module_globals: Mapping[str, Any], notes: list[str]) -> None:
+    def _adopt_layout(self, variables: Mapping[str, Any], notes: list[str]) -> None:
         """Use the class's `RingLayout`, if any. It is found by type, so no name is reserved."""
         if found := [value for value in self.members.values() if type(value) is RingLayout]:
             self.layout = CheckedLayout(found[-1], self)  # A subclass's layout comes last.
             self.positions = Positions(self.layout.of_peer, self.layout.of_key)
-        elif self._mentions.has_name("RingLayout") or RingLayout in map(
-            type, module_globals.values()
-        ):
+        elif self._mentions.has_name("RingLayout") or RingLayout in map(type, variables.values()):
             notes.append(
                 f"{self.name}: its RingLayout declares nothing there; write ring = "
                 "rs.RingLayout(...) in the class, outside its methods"
