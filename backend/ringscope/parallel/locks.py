@@ -1,4 +1,4 @@
-"""The locks of those packages that must not import `threading`, since they decide a run."""
+"""Locks for the deterministic simulation packages, which must not import `threading` directly."""
 
 from collections.abc import Callable
 from functools import cache
@@ -7,14 +7,15 @@ from typing import TypeVar
 
 Result = TypeVar("Result")
 
-#: Held while the functions of a user's node are exchanged, and by other threads that play a node.
+#: Held while a user's node has instrumented functions, and by other threads while they run a node.
 USERS_CODE = RLock()
 
 
 def once(compute: Callable[[], Result]) -> Callable[[], Result]:
-    """Return a function that calls `compute` the first time; other callers wait for its result.
+    """Return a thread-safe function that calls `compute` once and then returns the cached result.
 
-    So one thread may compute a value ahead for another; `cached_property` would compute it twice.
+    Concurrent callers wait for the first call, so one thread can compute a value in advance for
+    another. `cached_property` would compute it twice.
     """
     lock, cached = Lock(), cache(compute)
 

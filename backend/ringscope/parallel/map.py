@@ -1,4 +1,4 @@
-"""The one parallel map, on any executor of `concurrent.futures`."""
+"""A parallel `map` that works with any `concurrent.futures` executor."""
 
 from collections import deque
 from collections.abc import Callable, Generator, Iterable
@@ -23,12 +23,16 @@ def map_parallel(
     batch: int = 1,
     max_ahead: int | None = None,
 ) -> Generator[Result, None, None]:
-    """Yield `work` of every item, in order; without an executor this process does the work.
+    """Yield `work(item)` for every item, in the order of `items`.
 
-    batch: items given to a process at a time.
-    max_ahead: batches that are submitted before their results are needed; None: all of them.  The
-    map begins with a quarter, for a caller that may soon stop or need the executor itself.
-    Closing the generator cancels the batches that have not begun.
+    Closing the generator cancels the batches that have not started.
+
+    Args:
+        executor: Runs the work. If None, the work is done in this process.
+        batch: The number of items that are submitted as one task.
+        max_ahead: The maximum number of pending batches, or None to submit all at once. At first
+            only a quarter of them are submitted, since the caller may stop early or need the
+            executor.
     """
     if executor is None:
         yield from map(work, items)

@@ -1,9 +1,9 @@
-"""The one pool of processes outside the server.
+"""The process pool that the command line and the library use.
 
-Each process has its own pair of pipes, and a thread that serves it. So killing the process ends
-whatever that thread waits for, however large the task or the result on its way. The standard
-library's pool shares its pipes, and can wait for ever once its processes are killed; it also starts
-them with the working folder on their path.
+Each worker process has its own pair of pipes and a thread that serves it. So killing the process
+always unblocks that thread, even in the middle of a large task or result. The standard library's
+pool shares its pipes, and can hang forever once its processes are killed. It also starts them with
+the working folder on their import path.
 """
 
 import pickle
@@ -30,11 +30,11 @@ _Task = tuple[Future[Any], Callable[[], Any]]
 
 
 class ProcessPool(Executor):
-    """Up to `processes` processes, which start with the first tasks and end with its `with`.
+    """An executor with up to `processes` worker processes, which start as tasks are submitted.
 
-    They do not get Ctrl-C, which is for their parent, and do not outlive it.  Functions and classes
-    of a script or a notebook reach them by value.  If one of them ends, all remaining tasks fail
-    with `BrokenExecutor`.
+    The workers are killed at the end of the `with` block. They do not receive Ctrl-C and do not
+    outlive their parent. Functions and classes from a script or notebook are pickled by value. If a
+    worker dies, all remaining tasks fail with `BrokenExecutor`.
     """
 
     def __init__(self, processes: int) -> None:
@@ -44,10 +44,10 @@ class ProcessPool(Executor):
         self._tasks = SimpleQueue[_Task | None]()  # None ends a thread
         self._lock = threading.Lock()
         self._is_shut = False
-        self._broken: str | None = None  # why
+        self._broken: str | None = None  # The reason why tasks can no longer run, if any.
 
     def submit(self, work: Callable[..., Any], /, *arguments: Any, **named: Any) -> Future[Any]:
-        """Schedule a call, like any executor; it is pickled only when its turn comes."""
+        """Schedule a call of `work` and return its future. It is pickled when a worker takes it."""
         future = Future[Any]()
         with self._lock:
             if self._is_shut:
@@ -59,11 +59,14 @@ class ProcessPool(Executor):
 
     @property
     def is_intact(self) -> bool:
-        """Whether none of its processes has ended."""
+        """Whether all worker processes that were started are still running."""
         return all(worker.poll() is None for worker in self._workers)
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
-        """End the processes after their tasks, like any executor."""
+        """Stop accepting tasks, and let the workers exit once the queued tasks are done.
+
+        With `cancel_futures`, the tasks that have not started fail with `BrokenExecutor`.
+        """
         with self._lock:
             self._is_shut = True
             if cancel_futures:
@@ -74,7 +77,7 @@ class ProcessPool(Executor):
             thread.join()
 
     def close(self) -> None:
-        """End the processes immediately; tasks that have not ended fail."""
+        """Kill the worker processes immediately. Unfinished tasks fail with `BrokenExecutor`."""
         self.shutdown(wait=False, cancel_futures=True)
         for worker in self._workers:
             kill_group(worker)
@@ -92,10 +95,10 @@ class ProcessPool(Executor):
         self._threads.append(thread)
 
     def _serve(self, worker: "subprocess.Popen[bytes]") -> None:
-        """Let one process work off tasks, until the pool is shut down."""
+        """Send queued tasks to `worker` and set their results, until the pool is shut down."""
         assert worker.stdin is not None and worker.stdout is not None  # noqa: PT018
         with suppress(OSError), worker:
-            with suppress(OSError):  # its first task reports that it has ended
+            with suppress(OSError):  # If the worker has died, its first task will report that.
                 any(line.endswith(READY) for line in worker.stdout)
                 send(worker.stdin, pickle.dumps(sys.path))
             while task := self._tasks.get():
@@ -123,16 +126,20 @@ class ProcessPool(Executor):
         return result
 
 
-#: The pool that waits for the next `reused_pool`, with the timer that ends it, by `code`.
+#: The idle pool, if any, and the timer that will close it. The key is the fingerprint `code`.
 _idle: dict[str, tuple[ProcessPool, threading.Timer]] = {}
 
 
 @contextmanager
 def reused_pool(code: str = "") -> Iterator[ProcessPool]:
-    """Lend a pool with a process for each core, and keep it for a while unless the block fails.
+    """Provide a pool with one process per core, reusing the previous pool if possible.
 
-    code: a fingerprint of the user's code.  A process imports a module once, so only a call with
-    the same `code` gets the same processes.
+    After the `with` block, the pool is kept for `IDLE_SECONDS`, unless the block raised an
+    exception.
+
+    Args:
+        code: A fingerprint of the user's code. A process imports each module only once, so a pool
+            is reused only for the same fingerprint.
     """
     pool = _take_idle(code) or ProcessPool(usable_cores())
     with ExitStack() as on_error:
@@ -140,13 +147,13 @@ def reused_pool(code: str = "") -> Iterator[ProcessPool]:
         on_error.pop_all()
     timer = threading.Timer(IDLE_SECONDS, _take_idle, [None])
     timer.daemon = True
-    _take_idle(None)  # of another thread
+    _take_idle(None)  # Close any idle pool that another thread has left.
     _idle[code] = pool, timer
     timer.start()
 
 
 def _take_idle(code: str | None) -> ProcessPool | None:
-    """Return the idle pool if it has this `code`; end any other."""
+    """Take and return the idle pool if it is intact and matches `code`. Otherwise close it."""
     try:
         its_code, (pool, timer) = _idle.popitem()
     except KeyError:

@@ -1,4 +1,4 @@
-"""How a Python process is started, how many to start, and how each of them starts quickly."""
+"""Helpers for starting Python worker processes: the command, their number, and fast imports."""
 
 import atexit
 import gc
@@ -6,30 +6,37 @@ import os
 import sys
 from importlib import import_module
 
-#: The module that imports nearly all that a run needs.
+#: Importing this module loads nearly everything that a run needs.
 ENGINE = "ringscope.simulation.inputs"
 MAX_JOBS = 256
 
 
 def python_command(module: str, *arguments: str) -> list[str]:
-    """Return the command that runs a module in this Python.
+    """Return the command line that runs `module` with the current Python interpreter.
 
-    Without `-P`, a `random.py` in the working folder would be executed in place of the library's.
+    It includes `-P`, so that a `random.py` in the working folder cannot shadow the standard
+    library.
     """
     return [sys.executable, "-P", "-m", module, *arguments]
 
 
 def usable_cores() -> int:
-    """Return the default number of processes; ask late, as that takes longer than a short run."""
-    from loky import cpu_count  # unlike `os`, it knows the share of a container or a batch job
+    """Return the number of available CPU cores, up to `MAX_JOBS`.
+
+    Call this only when needed, because it takes longer than a short simulation run.
+    """
+    from loky import cpu_count  # Unlike `os`, it respects the limits of containers and batch jobs.
 
     return min(int(cpu_count()), MAX_JOBS)
 
 
 def import_and_freeze(module: str) -> None:
-    """Import a module and freeze the heap: collecting in it would only slow start and exit."""
+    """Import `module` without garbage collection, then exempt all objects from future collections.
+
+    This speeds up the start and exit of a process. It does nothing if `module` is already imported.
+    """
     if module not in sys.modules:
-        os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # numpy's would spin and get no work
+        os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy's extra threads would only spin.
         gc.disable()
         try:
             import_module(module)

@@ -1,7 +1,7 @@
-"""The program of a process of `pool.ProcessPool`, and the messages between the two.
+"""The main program of a `ProcessPool` worker, and the message format of its pipes.
 
-Tasks arrive on its standard input, and results leave by its standard output, each as a pickle after
-its length. Whatever a task prints goes to standard error.
+Tasks arrive on standard input, and results are written to standard output. Each message is a pickle
+that is prefixed with its length. Anything that a task prints goes to standard error.
 """
 
 import os
@@ -17,20 +17,20 @@ import cloudpickle
 
 from ringscope.parallel.start import ENGINE, import_and_freeze
 
-#: Ends what Python has printed while it started, such as the greeting of a `sitecustomize`.
+#: The worker prints this line first. The pool skips earlier output, such as from `sitecustomize`.
 READY = b"ringscope worker is ready\n"
 _LENGTH_BYTES = 8
 
 
 def send(pipe: IO[bytes], message: bytes) -> None:
-    """Write a message; raises `OSError` if the other process has ended."""
+    """Write a length-prefixed message to `pipe`. Raises `OSError` if the reader has exited."""
     pipe.write(len(message).to_bytes(_LENGTH_BYTES))
     pipe.write(message)
     pipe.flush()
 
 
 def receive(pipe: IO[bytes]) -> bytes:
-    """Read a message; raises `EOFError` if the other process has ended."""
+    """Read a length-prefixed message from `pipe`. Raises `EOFError` if the writer has exited."""
     head = pipe.read(_LENGTH_BYTES)
     message = pipe.read(length := int.from_bytes(head))
     if len(head) < _LENGTH_BYTES or len(message) < length:
@@ -39,7 +39,7 @@ def receive(pipe: IO[bytes]) -> bytes:
 
 
 def _receive_all(pipe: IO[bytes], messages: "SimpleQueue[bytes]") -> None:
-    """Pass on messages, and end this process with the pipe, also in the middle of a task."""
+    """Queue the messages from `pipe`. When it closes, exit the process, even during a task."""
     try:
         while True:
             messages.put(receive(pipe))
@@ -48,7 +48,7 @@ def _receive_all(pipe: IO[bytes], messages: "SimpleQueue[bytes]") -> None:
 
 
 def _answer(task: bytes) -> bytes:
-    """Return the pickle of the result and None, or of the exception and its traceback."""
+    """Run a pickled task, and return a pickle of `(result, None)` or `(exception, traceback)`."""
     answer: tuple[Any, str | None]
     try:
         return bytes(cloudpickle.dumps((pickle.loads(task)(), None)))
@@ -56,12 +56,12 @@ def _answer(task: bytes) -> bytes:
         answer = error, traceback.format_exc()
     try:
         return bytes(cloudpickle.dumps(answer))
-    except Exception:  # the exception holds something that cannot be pickled
+    except Exception:  # The exception contains something that cannot be pickled.
         return pickle.dumps((RuntimeError(repr(answer[0])), answer[1]))
 
 
 def main() -> None:
-    """Run tasks until the parent process closes the pipe, or ends."""
+    """Run tasks until the parent process closes the pipe or exits."""
     tasks, results = open(os.dup(0), "rb"), open(os.dup(1), "wb")  # noqa: SIM115  to the very end
     null = os.open(os.devnull, os.O_RDWR)
     os.dup2(null, 0)
@@ -70,7 +70,8 @@ def main() -> None:
     results.write(READY)
     results.flush()
     import_and_freeze(ENGINE)
-    sys.path[:] = pickle.loads(receive(tasks))  # now, so that no module there hides one of ours
+    # The parent's path is set after the import, so that its modules cannot shadow Ringscope's.
+    sys.path[:] = pickle.loads(receive(tasks))
     messages = SimpleQueue[bytes]()
     threading.Thread(target=_receive_all, args=(tasks, messages), daemon=True).start()
     while True:
@@ -78,6 +79,6 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    with suppress(EOFError, OSError):  # the parent process has ended
+    with suppress(EOFError, OSError):  # The parent process has exited.
         main()
-    os._exit(0)  # without another attempt to flush the pipe
+    os._exit(0)  # A normal exit would try to flush the closed pipe again.

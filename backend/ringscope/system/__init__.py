@@ -1,8 +1,9 @@
-"""What differs between Linux, macOS and Windows. No other module asks which of them this is.
+"""Hide the differences between Linux, macOS and Windows from the rest of Ringscope.
 
-`processes`, `limits`, `signals`, `files` and `shell` do the same on each. C++, programs with
-sockets, the grader's sandbox and the benchmarks use POSIX directly, and `missing_posix` refuses
-them elsewhere. Only the standard library is used here.
+The modules `processes`, `limits`, `signals`, `files` and `shell` offer the same functions on every
+system. Begin with `processes`. C++ peers, programs with sockets, the grader's sandbox and the
+benchmarks use POSIX directly, and call `missing_posix` to report an unsupported system. This
+package uses only the standard library.
 """
 
 import sys
@@ -10,15 +11,17 @@ from typing import NamedTuple
 
 IS_WINDOWS = sys.platform == "win32"
 IS_MAC = sys.platform == "darwin"
-#: The static site's Python, which has neither processes nor signals nor locks.
+#: Whether Python runs in the static site's browser, which has no processes, signals or locks.
 IS_BROWSER = sys.platform == "emscripten"
 
 
 class Toolchain(NamedTuple):
-    """The tools for C++ that come with a system.
+    """Describes the C++ tools of an operating system.
 
-    `to_install`: the advice if they are missing. `has_dwarf_file`: the linker leaves the lines of
-    the source in the objects; `dsymutil` gathers them in a file, which `atos` reads.
+    Attributes:
+        to_install: The advice to show if the compiler is missing.
+        has_dwarf_file: Whether line numbers need a separate debug file. On macOS the linker leaves
+            them in the object files, and `dsymutil` collects them into a file that `atos` reads.
     """
 
     to_install: str
@@ -35,7 +38,10 @@ TOOLCHAIN = (
 
 
 def missing_posix(what: str) -> str | None:
-    """Return the sentence that refuses `what`, which needs POSIX; None if it can work here."""
+    """Return an error message if this system lacks POSIX, or None if it has POSIX.
+
+    `what` names the feature that needs POSIX, and becomes the subject of the message.
+    """
     if IS_BROWSER:
         return f"{what} needs processes of its own, which the static site lacks; install Ringscope"
     if IS_WINDOWS:

@@ -1,4 +1,4 @@
-"""Files and folders: replacing, locking, the meaning of errors, and the user's cache."""
+"""Portable helpers to replace files, lock folders, explain OS errors and find the cache folder."""
 
 import errno
 import os
@@ -8,16 +8,19 @@ from pathlib import Path
 
 from ringscope.system import IS_BROWSER, IS_WINDOWS
 
-#: Seconds between the attempts to replace an open file; a virus scanner soon lets go of a new one.
+#: The seconds to wait between attempts to replace a file, which a virus scanner may briefly hold.
 _PAUSES = (0.01, 0.03, 0.1, 0.3, 0.6) if IS_WINDOWS else ()
-#: Seconds for which the lock on a file may outlast a process that was killed.
+#: How many seconds a file may stay locked after the process that locked it was killed.
 LOCK_LINGERS = 2 if IS_WINDOWS else 0
-#: ERROR_ACCESS_DENIED and ERROR_SHARING_VIOLATION; `open` does not tell which, if either.
+#: The Windows codes ERROR_ACCESS_DENIED and ERROR_SHARING_VIOLATION. Errors of `open` have None.
 _HELD = 5, 32, None
 
 
 def move_over(draft: Path, file: Path) -> None:
-    """Rename `draft` to `file`, which it replaces; an `OSError` names `file`."""
+    """Rename `draft` to `file`, replacing it. On Windows, retry briefly if access is denied.
+
+    If a `PermissionError` is raised, its `filename` is `file` instead of `draft`.
+    """
     for pause in *_PAUSES, None:
         try:
             draft.replace(file)
@@ -31,7 +34,7 @@ def move_over(draft: Path, file: Path) -> None:
 
 
 def reason_of(error: OSError) -> str:
-    """Return what the system says about an error, with advice where its words would mislead."""
+    """Return the system's message for `error`, plus a hint if Windows may have the file in use."""
     reason = error.strerror or str(error)
     is_denied = isinstance(error, PermissionError) and error.filename is not None
     if IS_WINDOWS and is_denied and getattr(error, "winerror", None) in _HELD:
@@ -40,19 +43,23 @@ def reason_of(error: OSError) -> str:
 
 
 def is_closed_pipe(error: OSError) -> bool:
-    """Return whether the reader of a pipe has gone, which Windows calls an invalid argument."""
+    """Return whether `error` means that a pipe's reader has exited. Windows reports `EINVAL`."""
     is_invalid = error.errno == errno.EINVAL and error.filename is None
     return isinstance(error, BrokenPipeError) or (IS_WINDOWS and is_invalid)
 
 
 def lock_folder(folder: Path) -> int:
-    """Return a handle that locks `folder` until it is closed, or the process ends.
+    """Lock `folder`, and return a file descriptor that holds the lock until it is closed.
 
-    Raises `BlockingIOError` if another handle does, and other `OSError`s where there are no locks.
+    The lock is also released when the process exits.
+
+    Raises:
+        BlockingIOError: If the folder is already locked.
+        OSError: If locks are not supported.
     """
     if IS_BROWSER:
         raise OSError(errno.ENOLCK, "a browser has no locks")
-    if sys.platform == "win32":  # the system deletes a temporary file when its handle closes
+    if sys.platform == "win32":  # Windows deletes a temporary file when its handle is closed.
         try:
             return os.open(folder / ".lock", os.O_CREAT | os.O_EXCL | os.O_TEMPORARY)
         except FileExistsError:
@@ -69,8 +76,8 @@ def lock_folder(folder: Path) -> int:
 
 
 def can_create_in(folder: Path) -> bool:
-    """Return whether this process may create files in a folder that exists."""
-    if sys.platform == "win32":  # where `access` does not look at the rights to a folder
+    """Return whether this process may create files in the existing `folder`."""
+    if sys.platform == "win32":  # On Windows, `os.access` ignores folder permissions.
         probe = folder / f".{os.urandom(8).hex()}"
         try:
             os.close(os.open(probe, os.O_CREAT | os.O_EXCL | os.O_TEMPORARY))
@@ -81,7 +88,10 @@ def can_create_in(folder: Path) -> bool:
 
 
 def user_cache() -> Path:
-    """Return the folder for the caches of the user's programs; `RuntimeError` without a home."""
+    """Return the user's cache folder, such as `~/.cache`.
+
+    Raises `RuntimeError` if no environment variable names it and the home folder is unknown.
+    """
     for variable in "XDG_CACHE_HOME", *(["LOCALAPPDATA"] if IS_WINDOWS else []):
         if (folder := Path(os.environ.get(variable, ""))).is_absolute():
             return folder

@@ -1,4 +1,4 @@
-"""Limits of processor time, memory and connections."""
+"""Set and query the limits on a process's CPU time, memory and network connections."""
 
 import os
 import signal
@@ -10,26 +10,31 @@ from typing import Literal
 
 from ringscope.system import IS_WINDOWS
 
-#: From the end of a process's time to its certain end, if it goes on all the same.
+#: The CPU seconds between the soft time limit and the hard limit, which always kills the process.
 _LAST_SECONDS = 5
-#: Between two looks of a process on Windows at what it has used.
+#: The seconds between two checks of a process's own CPU time and memory on Windows.
 _LOOK_SECONDS = 0.1
-#: Its exit codes: ERROR_NOT_ENOUGH_QUOTA, which a job gives for time, and ERROR_COMMITMENT_LIMIT.
+#: The Windows exit codes for exceeding the time limit (ERROR_NOT_ENOUGH_QUOTA, as a job object
+#: uses) and the memory limit (ERROR_COMMITMENT_LIMIT).
 _NO_TIME, _NO_MEMORY = 1816, 1455
-#: On Windows eventlet waits with `select`, which fails beyond 512 sockets; one that is read and
-#: written counts twice, and workers have some.
+#: The connection limit on Windows, where eventlet uses `select`, which fails beyond 512 sockets. A
+#: socket that is both read and written counts twice, and the workers need some sockets too.
 _WINDOWS_CONNECTIONS = 200
-#: With those that are being closed, which on Windows may wait for their timeout.
+#: The limit including sockets that are being closed, which on Windows may wait for their timeout.
 MAX_CLIENT_SOCKETS = 230 if IS_WINDOWS else sys.maxsize
 
 
 def limit_this_process(seconds: int, memory: int) -> None:
-    """End it after `seconds` of processor time, and allow it bytes of `memory`; 0: unlimited."""
+    """Limit this process to `seconds` of CPU time and `memory` bytes. A value of 0 means no limit.
+
+    The process is ended when its time is used up. A limit that the system rejects is skipped.
+    """
     if sys.platform == "win32":
         from ringscope.system import win32
 
-        # As on POSIX, time has a soft limit and a hard one; a job's is not exact, and counts only
-        # time in user mode. The thread also keeps both limits where there are no jobs.
+        # As on POSIX, there is a soft and a hard time limit. The job object sets the hard one,
+        # which is inexact and counts only user-mode time. The thread enforces both time and memory
+        # limits, even if job objects are not available.
         with suppress(OSError):
             win32.enter_job(seconds and seconds + _LAST_SECONDS, memory)
 
@@ -49,21 +54,24 @@ def limit_this_process(seconds: int, memory: int) -> None:
             (resource.RLIMIT_CPU, seconds, seconds + _LAST_SECONDS),
             (resource.RLIMIT_DATA, memory, memory),
         ):
-            # macOS refuses a limit of memory, and every system one above the limit of its own.
+            # macOS rejects memory limits, and every system rejects raising the hard limit.
             with suppress(ValueError, OSError):
                 if soft:
                     resource.setrlimit(kind, (soft, hard))
 
 
 def limit_exceeded(code: int) -> Literal["time", "memory"] | None:
-    """Return the limit that has ended a process with this return code, if one has."""
+    """Return which limit ended a process with the return code `code`, or None if none is known."""
     if sys.platform == "win32":
         return "time" if code == _NO_TIME else "memory" if code == _NO_MEMORY else None
     return "time" if code == -signal.SIGXCPU else None
 
 
 def lacks_hard_limits() -> bool:
-    """Return whether only a process's own thread keeps its limits, which a busy one can block."""
+    """Return whether this is a Windows system that does not enforce process limits itself.
+
+    Only a thread in the process enforces the limits then, and busy code can block that thread.
+    """
     if sys.platform == "win32":
         from ringscope.system import win32
 
@@ -75,7 +83,10 @@ def lacks_hard_limits() -> bool:
 
 
 def allowed_connections(wanted: int, other_files: int) -> int:
-    """Return how many connections there can be, after asking the system for more open files."""
+    """Return how many connections can be open at once, after trying to raise the open-file limit.
+
+    `wanted` is the desired number, and `other_files` is the number of descriptors for other uses.
+    """
     if sys.platform == "win32":
         return min(wanted, _WINDOWS_CONNECTIONS)
     import resource
@@ -86,14 +97,14 @@ def allowed_connections(wanted: int, other_files: int) -> int:
         files = files if hard == resource.RLIM_INFINITY else min(files, hard)
         try:
             resource.setrlimit(resource.RLIMIT_NOFILE, (files, hard))
-        except (ValueError, OSError):  # macOS has a ceiling that it does not report as `hard`
+        except (ValueError, OSError):  # macOS has a maximum that it does not report as `hard`.
             files = soft
         return max(files // 2, files - other_files)
     return wanted
 
 
 def physical_memory() -> int | None:
-    """Return the memory of this machine in bytes; None if unknown."""
+    """Return the machine's physical memory in bytes, or None if it is unknown."""
     try:
         if sys.platform == "win32":
             from ringscope.system import win32

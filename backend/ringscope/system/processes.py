@@ -1,4 +1,4 @@
-"""Starts Python processes, connects them to their parent, and ends them."""
+"""Start Python child processes, connect them to their parent by a socket, and kill them."""
 
 import os
 import signal
@@ -11,14 +11,14 @@ from contextlib import suppress
 from functools import cache
 from typing import Any, NamedTuple
 
-#: Between two looks at whether the parent still runs.
+#: The seconds between two checks of whether the parent process is still running.
 _LOOK_SECONDS = 0.5
-#: From here on, an exit code of Windows is the status of a crash, which is known in hexadecimal.
+#: Windows exit codes from this value on report a crash, and are usually written in hexadecimal.
 _CRASHES = 0xC0000000
 
 
 class Parent(NamedTuple):
-    """The id of the process that has called `start_connected`, and the socket to it."""
+    """The process id of this process's parent, and the socket that is connected to the parent."""
 
     process: int
     connection: socket.socket
@@ -27,17 +27,25 @@ class Parent(NamedTuple):
 def start(
     command: Sequence[str], *, own_group: bool = True, **streams: Any
 ) -> "subprocess.Popen[bytes]":
-    """Start this Python with the arguments of `command`; raises `OSError`.
+    """Start a Python child process. `command` must begin with the current interpreter.
 
-    own_group: Ctrl-C does not reach it. On Windows it never does.
+    Args:
+        own_group: Whether the child gets its own process group, so that Ctrl-C does not reach it.
+            On Windows it always does.
+        streams: Further arguments for `subprocess.Popen`.
+
+    Raises:
+        OSError: If the process cannot be started.
     """
     if sys.platform == "win32":
         settings = {
-            # The python.exe of a virtual environment only launches another process, whose id
-            # would be unknown here. `multiprocessing` passes it by in the same way.
+            # The python.exe of a virtual environment only launches another process, whose id we
+            # would not know. So we bypass it in the same way as `multiprocessing`.
             "__PYVENV_LAUNCHER__": sys.executable,
-            "PYTHONIOENCODING": "utf-8",  # in a code page, what a node prints could raise an error
-            "OPENBLAS_NUM_THREADS": "1",  # each would commit memory, which counts against the limit
+            # With a legacy code page, printing could raise an error in a node.
+            "PYTHONIOENCODING": "utf-8",
+            # Each extra thread would commit memory, which counts against the limit.
+            "OPENBLAS_NUM_THREADS": "1",
         }
         return subprocess.Popen(
             [getattr(sys, "_base_executable", sys.executable), *command[1:]],
@@ -51,7 +59,10 @@ def start(
 def start_connected(
     command: Sequence[str], **options: Any
 ) -> "tuple[subprocess.Popen[bytes], socket.socket]":
-    """Do as `start` does; return also a socket whose other end that process finds in `parent`."""
+    """Start a Python child process like `start`, and return it with a socket connected to it.
+
+    The child gets its end of the connection by calling `parent`.
+    """
     ours, theirs = socket.socketpair()
     with theirs:
         try:
@@ -65,7 +76,8 @@ def _start_with(
     theirs: socket.socket, ours: socket.socket, command: Sequence[str], options: dict[str, Any]
 ) -> "subprocess.Popen[bytes]":
     if sys.platform == "win32":
-        # A socket is no file here, and a pair is TCP, which would hold back small messages.
+        # On Windows, a socket cannot be passed as a file. A socket pair also uses TCP, which would
+        # delay small messages.
         for end in ours, theirs:
             end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         process = start(command, stdin=subprocess.PIPE, **options)
@@ -79,7 +91,7 @@ def _start_with(
 
 @cache
 def parent() -> Parent:
-    """Return the parent of this process, which `start_connected` has started."""
+    """Return the parent's process id and socket. This needs a start by `start_connected`."""
     if sys.platform == "win32":
         process, _, shared = sys.stdin.buffer.read().partition(b" ")
         return Parent(int(process), socket.fromshare(shared))
@@ -87,8 +99,8 @@ def parent() -> Parent:
 
 
 def wait_for_parent() -> None:
-    """Return when `parent` has ended."""
-    if sys.platform == "win32":  # where an orphan keeps the id of its parent
+    """Block until the parent process, which must have used `start_connected`, has exited."""
+    if sys.platform == "win32":  # On Windows, an orphan keeps the id of its parent.
         from ringscope.system import win32
 
         with suppress(OSError):
@@ -99,7 +111,7 @@ def wait_for_parent() -> None:
 
 
 def lower_priority() -> None:
-    """Let other processes go before this one."""
+    """Lower the CPU scheduling priority of this process."""
     if sys.platform == "win32":
         from ringscope.system import win32
 
@@ -109,7 +121,10 @@ def lower_priority() -> None:
 
 
 def kill_group(process: "subprocess.Popen[bytes]") -> None:
-    """Kill a process with its own group, and on POSIX those that it has started: a compiler."""
+    """Kill a process that was started with its own process group.
+
+    On POSIX, this also kills the other processes in the group, such as a compiler that it started.
+    """
     if sys.platform != "win32" and process.poll() is None:
         with suppress(OSError):
             os.killpg(process.pid, signal.SIGKILL)
@@ -117,7 +132,7 @@ def kill_group(process: "subprocess.Popen[bytes]") -> None:
 
 
 def ending_of(code: int) -> str:
-    """Return how a process with this return code ended, to follow its name in a sentence."""
+    """Describe a process's return code in a phrase such as "ended with exit code 1"."""
     if code >= _CRASHES:
         return f"crashed with status 0x{code:X}"
     if code >= 0:

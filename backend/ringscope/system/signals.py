@@ -1,4 +1,4 @@
-"""Ctrl-C, and the alarm that interrupts work which takes too long."""
+"""Portable handling of Ctrl-C, and a CPU time limit that interrupts slow code."""
 
 import signal
 import sys
@@ -15,27 +15,29 @@ if TYPE_CHECKING:
 
 Result = TypeVar("Result")
 
-#: Ctrl-C, and on Windows Ctrl-Break, which reaches all processes of a console.
+#: The signals for Ctrl-C and, on Windows, Ctrl-Break, which reaches all processes of a console.
 KEY_SIGNALS = [signal.SIGINT]
 if sys.platform == "win32":
     KEY_SIGNALS.append(signal.SIGBREAK)
-#: Between two looks for Ctrl-C, or at the processor time, on Windows.
+#: The milliseconds between two checks for Ctrl-C or for the CPU time limit on Windows.
 _LOOK_MILLISECONDS = 100
 
 
 class TimeLimitError(Exception):
-    """The processor time of `time_limit` is used up."""
+    """Raised when a `time_limit` block has used up its CPU time."""
 
 
 @contextmanager
 def time_limit(seconds: float) -> Iterator[None]:
-    """Raise `TimeLimitError` after `seconds` of processor time, even in a regular expression.
+    """Raise `TimeLimitError` in the `with` block once it has used `seconds` of CPU time.
 
-    Python handles signals only in its main thread, so others have no limit.
+    This even interrupts a regular expression. There is no limit in the browser, or outside the main
+    thread, because Python handles signals only in its main thread.
     """
     if IS_BROWSER or threading.current_thread() != threading.main_thread():
         yield
-    elif sys.platform == "win32":  # it has no timer of processor time, and never sends SIGTERM
+    # Windows has no CPU timer, so we poll by SIGTERM, which Windows itself never sends.
+    elif sys.platform == "win32":
         from ringscope.system import win32
 
         deadlines = [time.process_time() + seconds]
@@ -69,7 +71,7 @@ def _on_alarm(*_: object) -> None:
 
 
 def result_of(future: "Future[Result]") -> Result:
-    """Wait for a result, or for Ctrl-C, which on Windows does not interrupt the wait for a lock."""
+    """Wait for `future` and return its result. Ctrl-C interrupts the wait, even on Windows."""
     while IS_WINDOWS and not future.done():
         with suppress(TimeoutError):
             future.exception(_LOOK_MILLISECONDS / 1000)

@@ -1,4 +1,4 @@
-"""The functions of Windows that the standard library does not offer; imported only there."""
+"""Wrappers for Windows API functions that the standard library lacks. Import only on Windows."""
 
 import ctypes
 import sys
@@ -10,7 +10,7 @@ from typing import Any
 
 assert sys.platform == "win32"
 
-# Not `ctypes.windll`, whose functions and their declared types all libraries share.
+# We avoid `ctypes.windll`, because all libraries share its functions and their declared types.
 _kernel = ctypes.WinDLL("kernel32", use_last_error=True)
 _kernel.CreateJobObjectW.restype = _kernel.OpenProcess.restype = HANDLE
 
@@ -21,7 +21,7 @@ _TICKS_PER_SECOND = 10_000_000
 
 
 class _JobLimits(ctypes.Structure):
-    """JOBOBJECT_EXTENDED_LIMIT_INFORMATION."""
+    """The Windows structure JOBOBJECT_EXTENDED_LIMIT_INFORMATION."""
 
     _fields_ = (
         ("process_time", c_int64), ("job_time", c_int64), ("flags", DWORD),
@@ -32,7 +32,7 @@ class _JobLimits(ctypes.Structure):
 
 
 class _ProcessMemory(ctypes.Structure):
-    """PROCESS_MEMORY_COUNTERS."""
+    """The Windows structure PROCESS_MEMORY_COUNTERS."""
 
     _fields_ = (
         ("size", DWORD), ("faults", DWORD), ("pools", c_size_t * 6), ("committed", c_size_t),
@@ -41,7 +41,7 @@ class _ProcessMemory(ctypes.Structure):
 
 
 class _MachineMemory(ctypes.Structure):
-    """MEMORYSTATUSEX."""
+    """The Windows structure MEMORYSTATUSEX."""
 
     _fields_ = (("size", DWORD), ("load", DWORD), ("physical", c_uint64), ("more", c_uint64 * 6))
 
@@ -63,7 +63,7 @@ def _closing(handle: int | None) -> Iterator[HANDLE]:
 
 @contextmanager
 def _job(seconds: int, memory: int) -> Iterator[HANDLE]:
-    """Return a new job object with these limits for each of its processes; 0: unlimited."""
+    """Yield a new job object that limits each process's CPU seconds and bytes (0 for no limit)."""
     flags = (_LIMIT_TIME if seconds else 0) | (_LIMIT_MEMORY if memory else 0)
     asked = _JobLimits(process_time=seconds * _TICKS_PER_SECOND, flags=flags, process_memory=memory)
     with _closing(_kernel.CreateJobObjectW(None, None)) as job:
@@ -74,13 +74,19 @@ def _job(seconds: int, memory: int) -> Iterator[HANDLE]:
 
 
 def enter_job(seconds: int, memory: int) -> None:
-    """Have the system limit this process; a job lasts as long as it has one. Raises `OSError`."""
+    """Limit the CPU `seconds` and `memory` bytes of this process by putting it into a job object.
+
+    A value of 0 means no limit. The job exists as long as it has a process. May raise `OSError`.
+    """
     with _job(seconds, memory) as job:
         _checked(_kernel.AssignProcessToJobObject(job, _THIS_PROCESS))
 
 
 def keeps_job_limits() -> bool:
-    """Return whether a job reports the limits that it was given. Raises `OSError`."""
+    """Test whether job objects work here, by setting limits on one and reading them back.
+
+    May raise `OSError`.
+    """
     kept = _JobLimits()
     with _job(1, 1 << 30) as job:
         query = _kernel.QueryInformationJobObject
@@ -89,31 +95,31 @@ def keeps_job_limits() -> bool:
 
 
 def committed_memory() -> int:
-    """Return the bytes of this process that count against the limit of a job."""
+    """Return this process's committed memory in bytes, which is what a job's limit applies to."""
     counters = _ProcessMemory()
     _checked(_kernel.K32GetProcessMemoryInfo(_THIS_PROCESS, byref(counters), sizeof(counters)))
     return int(counters.committed)
 
 
 def physical_memory() -> int:
-    """Return the bytes of memory of this machine."""
+    """Return the machine's physical memory in bytes."""
     status = _MachineMemory(size=sizeof(_MachineMemory))
     _checked(_kernel.GlobalMemoryStatusEx(byref(status)))
     return int(status.physical)
 
 
 def wait_for_process(process: int) -> None:
-    """Return when the process with this id has ended. Raises `OSError` if there is none."""
+    """Block until the process with this id exits. Raises `OSError` if it does not exist."""
     with _closing(_kernel.OpenProcess(_SYNCHRONIZE, False, process)) as opened:
         _kernel.WaitForSingleObject(opened, _FOR_EVER)
 
 
 @contextmanager
 def signalling(number: int, milliseconds: int) -> Iterator[None]:
-    """Return a context in which Python's handler of a signal is called at this interval.
+    """Trigger Python's handler for signal `number` every `milliseconds` during the `with` block.
 
-    The system's timer calls a function of Python's C interface that needs no interpreter lock. A
-    thread of ours would wait for that lock, which a regular expression keeps until it has matched.
+    A system timer calls `PyErr_SetInterruptEx`, which does not need the interpreter lock. A Python
+    thread would have to wait for that lock, which a regular expression holds while it matches.
     """
     timer, interrupt = HANDLE(), ctypes.pythonapi.PyErr_SetInterruptEx
     every = milliseconds, milliseconds

@@ -1,8 +1,9 @@
-"""Workloads: what clients ask of a user's node, and which answers are right.
+"""Workloads define the operations that clients send to a user's node, and the right answers.
 
-`workload` has the class that users derive from, and `shipped` those that come with Ringscope.
-`declared` is what the rest of Ringscope knows of one.  `linearizable` and `convergent` check
-answers; they see only `Operation`s, so the peers may be written in any language.
+Begin with `workload`, which has the base class `Workload`, and `shipped`, which has the built-in
+workloads. The rest of Ringscope uses a workload through `declared.DeclaredWorkload`. The modules
+`linearizable` and `convergent` check answers. They see only `Operation` objects, so the peers may
+be written in any language.
 """
 
 from ringscope.workloads.shipped import Broadcast, GCounter, GSet, LinKv, Store, UniqueIds

@@ -1,7 +1,8 @@
-"""Finds the conditions in a user's check that are true whatever the peers do.
+"""Find conditions in a user's invariant or `judge` that can never be false.
 
-Python drops `assert "text"` from the bytecode, so this reads the source.  It names only what is
-sure, and a function without source has no such condition.
+Typical mistakes are `assert (x, "why")` and `assert node.is_leader` without the call. Python drops
+`assert "text"` from the bytecode, so this module analyses the source. It reports only certain
+cases, and skips functions whose source is not available.
 """
 
 import ast
@@ -17,16 +18,19 @@ _Definition: TypeAlias = ast.FunctionDef | ast.Lambda
 
 _COMPARE = "write a condition that can be false"
 _LAZY = frozenset({"map", "filter", "zip", "enumerate", "reversed", "iter"})
-#: What a variable holds of these may be emptied before it is tested.
+#: Mutable collections, which may be emptied between their assignment to a variable and its test.
 _MUTABLE = ast.List, ast.Set, ast.Dict, ast.ListComp, ast.SetComp, ast.DictComp
-#: Helpers and variables are followed so far, which also ends recursion.
+#: How many levels of helper calls and variables are followed. The limit also stops recursion.
 _DEPTH = 6
 
 
 class ClassSource:
-    """A class with these `members`, and the `texts` of the author's files.
+    """The source code of a user's class, which can be searched for always-true conditions.
 
-    text_of: returns the one that some code was compiled from; None if that is unknown.
+    Args:
+        members: The attributes of the class, by name.
+        texts: The contents of the user's source files.
+        text_of: Returns the file content that a code object was compiled from, or None if unknown.
     """
 
     def __init__(
@@ -38,9 +42,12 @@ class ClassSource:
         self._members, self._texts, self._text_of = members, texts, text_of
 
     def find_cure(self, check: Any) -> str:
-        """Return a clause on the first such condition in a function or its helpers, if any."""
+        """Describe the first always-true condition in the function `check` or in its helpers.
+
+        Returns a clause with the location and a suggested fix, or "" if there is no such condition.
+        """
         reached = [found] if (found := self.function(check)) else []
-        for one in reached:  # grows
+        for one in reached:  # The list grows during the loop.
             for test, reason in one.flaws(is_check=one is found):
                 place = f"{PurePath(one.function.__code__.co_filename).name}:{test.lineno}"
                 return f"has a condition at {place} that is always true, since {reason}"
@@ -50,7 +57,7 @@ class ClassSource:
         return ""
 
     def function(self, member: Any) -> "_Function | None":
-        """Return a function, a method or a property with its syntax, if that is known."""
+        """Return a function, method or property with its syntax tree, or None if not found."""
         if not isfunction(function := _plain(member)):
             return None
         code = (function := unwrap(function)).__code__
@@ -59,13 +66,16 @@ class ClassSource:
         return _Function(function, found[0], self) if len(found) == 1 else None
 
     def member(self, name: str) -> Any:
-        """Return what the class has under a name, unless some object may have data under it."""
+        """Return the method or property called `name`, or None if the class has none.
+
+        The result is also None if the source uses `name` for data, as `x.name` is ambiguous then.
+        """
         found = self._members.get(name)
         return found if isfunction(_plain(found)) and name not in self._data_names else None
 
     @cached_property
     def _data_names(self) -> set[str]:
-        names = {"name", "value"}  # of enums
+        names = {"name", "value"}  # Enum members have these attributes.
         for node in (node for text in self._texts for node in _nodes(text)):
             match node:
                 case ast.Attribute(attr=name, ctx=ast.Store()) | ast.keyword(arg=str(name)):
@@ -75,39 +85,43 @@ class ClassSource:
                 case ast.ClassDef(body=body):
                     targets = (one.targets[0] for one in body if isinstance(one, ast.Assign))
                     names.update(map(ast.unparse, targets))
-                case ast.Dict(keys=texts) | ast.Call(args=texts):  # as of a view, or a namedtuple
+                # Strings can name the fields of a view or a namedtuple.
+                case ast.Dict(keys=texts) | ast.Call(args=texts):
                     words = (one.value for one in texts if isinstance(one, ast.Constant))
                     names.update(re.findall(r"\w+", " ".join(map(str, words))))
         return names
 
 
 class _Function:
-    """A function of the author with its syntax."""
+    """A user's function together with its syntax tree."""
 
     def __init__(self, function: FunctionType, tree: _Definition, source: ClassSource) -> None:
         self.function, self._tree, self._source = function, tree, source
 
     def helpers(self) -> Iterator["_Function"]:
-        """Yield the functions and methods of the author that it names."""
+        """Yield the user's functions and methods that this function refers to."""
         for node in ast.walk(self._tree):
             if helper := self._source.function(self._named(node)):
                 yield helper
 
     def flaws(self, is_check: bool) -> Iterator[tuple[ast.expr, str]]:
-        """Yield each condition that is always true, and why; is_check: its result is one, too."""
+        """Yield each always-true condition in this function, with the reason.
+
+        If `is_check` is true, the function's return values count as conditions too.
+        """
         for node in ast.walk(self._tree):
             if isinstance(node, ast.Assert) and (reason := self._why_true(node.test)):
                 yield node.test, reason
             if isinstance(node, ast.Assert | ast.If | ast.IfExp):
                 yield from self._in_parts(node.test)
         for result in self._results if is_check else ():
-            # Any other result that is always true is no truth value, and is refused as it comes.
+            # Other always-true results are not booleans, so they are rejected at run time.
             if result and self._is_truth_value(result):
                 yield from self._in_parts(result)
 
     def _in_parts(self, test: ast.expr) -> Iterator[tuple[ast.expr, str]]:
         match test:
-            case ast.Constant():  # as in `return True`, or in `assert x and "why"`
+            case ast.Constant():  # `return True` and `assert x and "why"` are fine.
                 pass
             case ast.UnaryOp(op=ast.Not(), operand=operand):
                 yield from self._in_parts(operand)
@@ -130,7 +144,7 @@ class _Function:
         return isinstance(result, ast.Compare | ast.UnaryOp)
 
     def _why_true(self, test: ast.expr | None, depth: int = _DEPTH) -> str:
-        """Return why an expression is always true, with the cure; empty if it may be false."""
+        """Return why `test` is always true and how to fix it, or "" if it may be false."""
         match test if depth else None:
             case ast.Tuple(elts=items) if _has_item(items):
                 return "it is a tuple; remove the parentheses, or the comma and what follows it"
@@ -190,14 +204,14 @@ class _Function:
         return reasons[-1] if all(reasons) else ""
 
     def _only_asserts(self, node: ast.expr) -> bool:
-        """Return whether an expression calls a helper without a result, as in `check() or True`."""
+        """Return whether `node` calls a helper that returns nothing, as in `check() or True`."""
         helper = isinstance(node, ast.Call) and self._source.function(self._named(node.func))
         return isinstance(helper, _Function) and not any(helper._results)
 
     # --- names ----------------------------------------------------------------------------------
 
     def _named(self, node: ast.AST) -> Any:
-        """Return the global, or the member of the class, that an expression stands for."""
+        """Return the global or class member that the expression `node` refers to, or None."""
         match node:
             case ast.Name(id=name) if name not in self._variables:
                 return self.function.__globals__.get(name)
@@ -209,7 +223,7 @@ class _Function:
         return None
 
     def _builtin(self, node: ast.expr) -> str:
-        """Return the name of the built-in function that an expression calls, if it does."""
+        """Return the name of the built-in function that `node` calls, or "" if it calls none."""
         match node:
             case ast.Call(func=ast.Name(id=name)) if name not in self._variables:
                 return "" if name in self.function.__globals__ else name
@@ -217,7 +231,7 @@ class _Function:
 
     @cached_property
     def _variables(self) -> dict[str, ast.expr | None]:
-        """Its variables, each with its value if it only ever gets that one."""
+        """The function's variables, each with its value if it is assigned only once, else None."""
         found = dict[str, ast.expr | None].fromkeys(self.function.__code__.co_freevars)
         values: dict[ast.AST, ast.expr] = {}
         for node in ast.walk(self._tree):
@@ -237,7 +251,7 @@ class _Function:
         return found
 
     def _is_all_nodes(self, node: ast.expr) -> bool:
-        """Return whether an expression is the running nodes of a claim, which are never none."""
+        """Return whether `node` is a condition's parameter for the running nodes (never empty)."""
         parameters = [one.arg for one in self._tree.args.args]
         prefixes = "invariant", "eventually", "always_eventually"
         is_claim = self.function.__name__.startswith(prefixes)
@@ -259,7 +273,7 @@ class _Function:
 
 
 def _statements(node: ast.AST) -> Iterator[ast.AST]:
-    """Yield all in a function, except what is in the functions inside it."""
+    """Yield all syntax nodes below `node`, except for the contents of nested functions."""
     for child in ast.iter_child_nodes(node):
         yield child
         if not isinstance(child, ast.FunctionDef | ast.AsyncFunctionDef):
@@ -285,7 +299,7 @@ def _plain(member: Any) -> Any:
 def _nodes(text: str) -> Sequence[ast.AST]:
     try:
         return [*ast.walk(ast.parse(text))]
-    except SyntaxError:  # as in a file that the node never imports
+    except SyntaxError:  # A file that the node never imports may be invalid.
         return []
 
 

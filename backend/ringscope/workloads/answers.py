@@ -1,29 +1,29 @@
-"""Answers as JSON, so that those of a node and of a model compare, whatever their containers."""
+"""Convert answers to JSON, so that a node and a model may use different container types."""
 
 import json
 from collections import deque
 from enum import Enum
 
-#: Characters of an answer that a sentence shows.
+#: The maximum number of characters of an answer that a message shows.
 _SHOWN = 60
 
 _encode = json.JSONEncoder(ensure_ascii=False, sort_keys=True).encode
 
 
 def answer_text(value: object) -> str:
-    """Return `value` as JSON, with sets and dicts in order; raises `TypeError`."""
+    """Return `value` as JSON with sorted sets and dict keys, or raise `TypeError` if impossible."""
     return str(value) if type(value) is int else _encode(_plain(value))
 
 
 def shown_answer(text: str) -> str:
-    """Return an answer for a sentence."""
+    """Format a JSON answer for a message: shorten it if it is long, and show null as "None"."""
     if text == "null":
         return "None"
     return text if len(text) <= _SHOWN else text[: _SHOWN - 1] + "…"
 
 
 def element_order(value: object) -> tuple[bool, float, str]:
-    """Return the sort key of an element of a set: numbers by size, then all else by its text."""
+    """Return a sort key for set elements: numbers by value first, then the rest by their JSON."""
     return (False, value, "") if isinstance(value, int | float) else (True, 0, answer_text(value))
 
 

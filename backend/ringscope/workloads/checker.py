@@ -1,4 +1,4 @@
-"""What all checks of answers share: they get the operations on one object as they begin and end."""
+"""The base class and result types of the checkers, which verify the answers about one object."""
 
 from collections.abc import Callable, Collection, Sequence
 from typing import NamedTuple
@@ -11,9 +11,12 @@ from ringscope.workloads.workload import Operation
 
 
 class Mistake(NamedTuple):
-    """Why an answer is wrong, in a sentence, and the `others` that it contradicts.
+    """The explanation of a wrong answer.
 
-    is_contrast: the reason tells of another operation, so that "but" has to lead to it.
+    Attributes:
+        reason: A sentence that says why the answer is wrong.
+        others: The operations that the answer contradicts.
+        is_contrast: Whether `reason` describes another operation, and so needs a leading "But".
     """
 
     reason: str
@@ -22,18 +25,20 @@ class Mistake(NamedTuple):
 
     @property
     def objection(self) -> str:
-        """The reason as it follows a sentence about the answer."""
+        """The reason, with a leading "But" if needed, to follow a sentence about the answer."""
         return f"But {self.reason[0].lower()}{self.reason[1:]}" if self.is_contrast else self.reason
 
 
 class Conditions(NamedTuple):
-    """What faults have done to a run so far.
+    """The state of faults and peers that a checker needs in order to decide what a read must show.
 
-    calm_since: the tick since which all messages arrive, no peer comes or goes, and no more are
-    down than the node tolerates; None: not now.
-    remembers(peer, tick): whether the peer is running, and has lost nothing since that tick.
-    patience: the calm ticks that peers get to catch up.
-    running: the peers that are up and do not leave.
+    Attributes:
+        calm_since: The tick since which all messages arrive, no peer starts or stops, and no more
+            peers are down than the node tolerates. None if that is not the case now.
+        remembers: `remembers(peer, tick)` returns whether the peer is running and has lost no state
+            since that tick.
+        patience: The number of fault-free ticks that peers get to catch up.
+        running: The peers that are up and not leaving.
     """
 
     calm_since: int | None
@@ -43,10 +48,10 @@ class Conditions(NamedTuple):
 
 
 class Overlap(NamedTuple):
-    """The operations on one object that could all take effect in one tick.
+    """Concurrent operations on one object, any of which could take effect in `tick`.
 
     Attributes:
-        requests: Their lines, in the order of their starts.
+        requests: Their request texts, such as `write x 3`, in the order of their starts.
         unanswered: How many of them have ended without an answer.
     """
 
@@ -68,14 +73,16 @@ class TooHardError(Exception):
 
 
 class Checker:
-    """Checks the answers about one object by the workload's own `judge`.
+    """Base class of checkers for one object. By default it calls the workload's `judge` method.
 
-    checked: the right answers that a node without memory, or without sense, could have got wrong.
-    For linearizability these are the reads and refusals after a confirmed write, and the other
-    operations that return a value or could then have been refused.  One id alone is no evidence.
-    has_shown_write: a right answer has shown what a client had written, even if it was not due.
-    has_missed_write: a read has shown nothing after a write, which it may if it is not due.
-    Any method may raise `WorkloadError`.
+    Any method raises `WorkloadError` if the workload's own code fails.
+
+    Attributes:
+        checked: The number of correct answers that a node which stores nothing could have got
+            wrong. For linearizability, these are the reads and refusals after a successful write,
+            and other operations that return a value or could have been refused after such a write.
+        has_shown_write: Whether a correct answer has reflected something that a client wrote.
+        has_missed_write: Whether a read after a write showed no written data, even if allowed.
     """
 
     def __init__(self, workload: DeclaredWorkload) -> None:
@@ -86,12 +93,12 @@ class Checker:
         self._history: list[Operation] = []
 
     def begin(self, operation: Operation) -> None:
-        """Note an operation that has started."""
+        """Record the start of an operation."""
         self._history.append(operation)
         operation.history = self._history
 
     def end(self, operation: Operation, conditions: Conditions) -> Mistake | None:
-        """Return what is wrong with an operation that has ended; it then counts as unanswered."""
+        """Check an operation that has ended, and return its mistake, or None if it has none."""
         if not operation.is_answered:
             return None
         with self._workload.running("judge"):
@@ -106,17 +113,18 @@ class Checker:
         if reason:
             return Mistake(reason, others)
         self._judged += not self._workload.has_idle_judge
-        if self._judged > 1 or not issubclass(self._workload.cls, UniqueIds):  # one id is unique
+        # A single id is always unique, so it proves nothing.
+        if self._judged > 1 or not issubclass(self._workload.cls, UniqueIds):
             self.checked, self.has_shown_write = self._judged, True
         return None
 
     def order(self) -> Sequence[int]:
-        """Return the numbers of operations in an order that explains them, if it looks for one."""
+        """Return operation numbers in a valid sequential order, or () if the checker needs none."""
         return ()
 
 
 def describe_too_hard(key: str, since: int, overlap: Overlap | None) -> str:
-    """Return why the answers about `key` are not checked from tick `since` on, and what to do."""
+    """Return a message that the check of `key` was given up in tick `since`, with any advice."""
     text = (
         f"From tick {since} on, the answers about {key} are not checked, because the operations "
         "have too many possible orders."
@@ -135,7 +143,7 @@ def describe_too_hard(key: str, since: int, overlap: Overlap | None) -> str:
 
 
 def describe_result(operation: Operation, workload: DeclaredWorkload) -> str:
-    """Return a clause about an answered operation, as `peer 2 refused “pop” at tick 9`."""
+    """Return a clause about an answered operation, such as `peer 2 refused “pop” at tick 9`."""
     did = f"confirmed “{operation.request}”"
     if operation.outcome == "failure":
         did = f"refused “{operation.request}”"

@@ -1,4 +1,8 @@
-"""Checks a `Convergent` workload: a read shows all writes that are due, and some of the others."""
+"""Check the answers of a `Convergent` workload, such as a grow-only set or counter.
+
+A read may show only what clients have sent. It must show all writes that were confirmed long enough
+ago, and may show any of the others.
+"""
 
 from collections import Counter, defaultdict
 from copy import deepcopy
@@ -13,49 +17,56 @@ from ringscope.workloads.shipped import WORKLOADS
 from ringscope.workloads.sums import is_sum_of_some
 from ringscope.workloads.workload import Operation
 
-#: Elements that a sentence names, and operations that a wrong number is said to contradict.
+#: The maximum number of set elements, or of contradicted operations, that a mistake lists.
 _NAMED = 3
-#: Writes of a user's model after which it is read, to see whether it has shrunk.
+#: A user's model is read after each of this many first writes, to verify that it only grows.
 _WATCHED_WRITES = 200
 
 
 class Converges(Checker):
-    """Keeps two models: one with every write that may have happened, one with those that are due.
+    """Checks that each read of a `Convergent` workload lies between a lower and an upper bound.
 
-    An answer is *due* when a whole calm time has passed since, and its peer still remembers it.
-    A read counts as `checked` if an answer that changes it was due when it began.  Another peer has
-    to have given that answer, if there is one: a node that never sends knows its own writes, too.
+    The upper bound is a model with every write that may have happened. The lower bound is a model
+    with the writes that are *due*. An answer is due once the fault-free recovery time has passed
+    since it was given, unless its peer has lost its state.
+
+    A read counts as `checked` only if a due answer affects its result. If several peers are
+    running, that answer must come from another peer, because even a node that never sends has its
+    own writes.
     """
 
     def __init__(self, workload: DeclaredWorkload) -> None:
         super().__init__(workload)
-        self._running: dict[Operation, None] = {}  # writes, which may still be refused
+        self._running: dict[Operation, None] = {}  # Running writes, which may still be refused.
         self._successes: list[Operation] = []  # in the order of their ends
-        self._writes: list[Operation] = []  # that have ended, and were not refused
+        self._writes: list[Operation] = []  # The writes that have ended without a refusal.
         self._first = workload.new_model()
-        self._most: dict[str, Any] = {}  # by request, the last read of the model with all writes
-        #: By the request of a read of a number: how many of `_writes` add each amount to it.
+        self._most: dict[str, Any] = {}  # By request, the last upper bound for a read.
+        #: For each read request with a numeric result, how many of `_writes` add each amount.
         self._amounts: dict[str, Counter[Any]] = {}
-        self._effects: dict[tuple[str, str], Any] = {}  # by the requests of a write and a read
+        self._effects: dict[tuple[str, str], Any] = {}  # By (write request, read request).
         self._begin_calm(None)
 
     def _begin_calm(self, since: int | None) -> None:
         self._calm_since, self._looked_at = since, 0
         self._due: list[Operation] = []
         self._due_writes: list[Operation] = []
-        #: The peers that gave due answers: by the request of a read, and under "" to writes.
+        #: The peers that gave due answers, by read request. The key "" stands for all writes.
         self._due_peers: dict[str, set[int]] = defaultdict(set)
-        self._due_amounts: dict[str, Counter[Any]] = {}  # as `_amounts`
+        self._due_amounts: dict[str, Counter[Any]] = {}  # Like `_amounts`, for `_due_writes`.
         self._least = self._workload.new_model()
-        self._seen: dict[str, Any] = {}  # by request, all that due reads have shown
+        self._seen: dict[str, Any] = {}  # By request, everything that due reads have shown.
 
     def begin(self, operation: Operation) -> None:
-        """Note an operation that has started."""
+        """Record the start of an operation. Only writes have to be tracked."""
         if not self._is_read(operation):
             self._running[operation] = None
 
     def end(self, operation: Operation, conditions: Conditions) -> Mistake | None:
-        """Return what is wrong with a read, or with a refusal in a calm time."""
+        """Check an operation that has ended, and return its mistake or None.
+
+        A mistake is a wrong read, or any refusal after the fault-free recovery time.
+        """
         since, horizon = conditions.calm_since, operation.started - conditions.patience
         is_calm = since is not None and since <= horizon
         self._running.pop(operation, None)
@@ -80,7 +91,7 @@ class Converges(Checker):
         return None
 
     def _had_to_learn(self, read: Operation, first: Any, conditions: Conditions) -> bool:
-        """Return whether a due answer of another peer changes `read` from the `first` answer."""
+        """Return whether `read` must differ from the initial value because of another peer."""
         if (self._read(self._least, read), self._seen.get(read.request, first)) == (first, first):
             return False
         peers = self._due_peers[""] | self._due_peers[read.request]
@@ -90,7 +101,7 @@ class Converges(Checker):
         return self._workload.operations[operation.kind].reads
 
     def _add_write(self, write: Operation) -> None:
-        """Add a write to the model with all of them; raises `WorkloadError` if that shrinks."""
+        """Apply `write` to the upper-bound model. Raises `WorkloadError` if the model shrinks."""
         workload, reads = self._workload, []
         if len(self._writes) < _WATCHED_WRITES and workload.cls not in WORKLOADS.values():
             kinds = [one for one in workload.operations.values() if one.reads and not one.arguments]
@@ -116,7 +127,7 @@ class Converges(Checker):
             getattr(model, operation.kind)(*operation.arguments)
 
     def _read(self, model: Any, operation: Operation) -> Any:
-        """Return the answer of `model`: a number, or the texts of a set's elements."""
+        """Run a read on `model`, and return a number or a set of `_element` values."""
         with self._workload.running(f"“{operation.request}”"):
             value = getattr(model, operation.kind)(*operation.arguments)
             if isinstance(value, set | frozenset):
@@ -126,7 +137,7 @@ class Converges(Checker):
             return value
 
     def _with_running(self) -> Any:
-        """Return the model with all writes, also with those that have not ended."""
+        """Return a model with all writes applied, including those that are still running."""
         model = deepcopy(self._model) if self._running else self._model
         for one in self._running:
             self._write(model, one)
@@ -160,14 +171,14 @@ class Converges(Checker):
         return None
 
     def _no_sum(self, read: Operation, is_calm: bool) -> Mistake | None:
-        """Return a mistake if a number is not the due additions and some of the others."""
+        """Return a mistake unless a counter is the sum of all due additions and some others."""
         got, first = _value(read), self._read(self._first, read)
         if type(first) is not int:
             return None
         others = self._tally(self._amounts, self._writes, read).copy()
         others.update(self._effect(one, read) for one in self._running)
         if first + _total(others) != self._read(self._with_running(), read):
-            return None  # its writes do not add up, as in a register that keeps the maximum
+            return None  # The model is not a sum. It may keep a maximum, for example.
         due = self._tally(self._due_amounts, self._due_writes, read) if is_calm else Counter()
         least, others = first + _total(due), others - due
         if any(type(one) is not int or one < 0 for one in others) or type(least) is not int:
@@ -188,13 +199,13 @@ class Converges(Checker):
     def _tally(
         self, known: dict[str, Counter[Any]], writes: list[Operation], read: Operation
     ) -> Counter[Any]:
-        """Return how many of `writes` add each amount to `read`; `known` has the earlier ones."""
+        """Count how many of `writes` add each amount to `read`, updating the cache `known`."""
         amounts = known.setdefault(read.request, Counter())
         amounts.update(self._effect(one, read) for one in writes[amounts.total() :])
         return amounts
 
     def _effect(self, write: Operation, read: Operation) -> Any:
-        """Return the elements, or the amount, that `write` alone adds to `read`."""
+        """Return the elements or the amount that `write` alone adds to the result of `read`."""
         if (both := (write.request, read.request)) not in self._effects:
             model = self._workload.new_model()
             self._write(model, write)
@@ -250,7 +261,7 @@ class Converges(Checker):
                 self._seen[one.request] = old | new if isinstance(new, set) else max(old, new)
 
     def _shows(self, operation: Operation, read: Operation) -> Any:
-        """Return the elements that one operation has added, or has read in the same way."""
+        """Return the elements that `operation` added, or that it returned if it equals `read`."""
         if self._is_read(operation):
             return _value(operation) if operation.request == read.request else set()
         return self._effect(operation, read)
@@ -261,12 +272,12 @@ def _total(amounts: Counter[Any]) -> Any:
 
 
 def _element(value: object) -> object:
-    """Return an element such that it is equal to the same one after its way through JSON."""
+    """Return a hashable form of a set element that is the same after a round trip through JSON."""
     return value if type(value) in (int, str) else (answer_text(value),)
 
 
 def _value(read: Operation) -> Any:
-    """Return the number or the set that was read; None if it is neither."""
+    """Return the answer to `read` as a number or a set, or None if it is neither."""
     answer = read.answer
     if isinstance(answer, list):
         return {*map(_element, answer)}

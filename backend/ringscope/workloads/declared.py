@@ -1,4 +1,4 @@
-"""The workload that a node declares: its operations, their lines, and their arguments."""
+"""Inspect the workload class that a node declares, and parse the scenario lines that use it."""
 
 import re
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
@@ -22,7 +22,7 @@ from ringscope.workloads.shipped import SUBJECTS, WORKLOADS, Natural, UniqueIds
 from ringscope.workloads.vacuous import can_fail
 from ringscope.workloads.workload import Convergent, RefusedError, Workload
 
-#: Whole numbers are exact up to here in any language that reads JSON.
+#: Integers up to this size are exact in every language that reads JSON.
 _LARGEST = 2**53
 _NUMBER = lazy_pattern(r"0|-?[1-9][0-9]{0,15}")
 _CHOICE = lazy_pattern(r"(?!(?i:via)$)-?\w+(-\w+)*")
@@ -33,15 +33,17 @@ _SYNONYMS = {
 
 
 class WorkloadError(ScenarioError):
-    """A mistake in the code of a workload; the message names its line."""
+    """An error in a workload's own code. The message includes the source line if it is known."""
 
 
 class Argument(NamedTuple):
-    """A parameter of an operation.
+    """A parameter of a workload operation, and the words that a scenario line may give for it.
 
-    least: the smallest number, if it takes only numbers; is_text: it takes only texts.
-    choices: the words of its `Literal`, which are the expected ones.
-    is_optional: it has choices, and a line may end before it; it then has the value `default`.
+    Attributes:
+        least: The minimum value if only integers are accepted, and otherwise None.
+        is_text: Whether the word is always passed as a string, even if it looks like a number.
+        choices: The expected words, if the parameter is annotated with a `Literal`.
+        is_optional: Whether a line may omit the argument, which then has the value `default`.
     """
 
     name: str
@@ -53,19 +55,19 @@ class Argument(NamedTuple):
 
     @classmethod
     def of(cls, parameter: Parameter, names: dict[str, Any]) -> "Argument":
-        """Return the argument of a parameter, whose annotation may be a text with these `names`."""
+        """Create an `Argument` from a parameter. A string annotation is evaluated in `names`."""
         hint = parameter.annotation
         least = -_LARGEST if hint in (int, "int") else 0 if hint == Natural else None
         return cls(parameter.name, least, hint in (str, "str"), _choices(hint, names))
 
     @property
     def usage(self) -> str:
-        """How the form of a line shows it: `value`, `RED|GREEN` or `[RED|GREEN]`."""
+        """The argument as a usage line shows it: `value`, `RED|GREEN` or `[RED|GREEN]`."""
         words = "|".join(self.choices) or self.name
         return f"[{words}]" if self.is_optional else words
 
     def parse(self, line: LineParser) -> str:
-        """Take its word from `line`."""
+        """Consume and return this argument's word from `line`, or raise `ScenarioError`."""
         if self.choices:
             expected = f"{join_words(self.choices, last='or')} as its {self.name}"
             word = line.take_text(expected)
@@ -79,7 +81,7 @@ class Argument(NamedTuple):
         return word
 
     def _as_choice(self, word: str) -> str:
-        """Return `word` as its `Literal` spells it; any other word stays, with a warning."""
+        """Return the choice that matches `word` in any case, or else warn and return `word`."""
         if not self.choices or word in self.choices:
             return word
         alike = next((one for one in self.choices if one.casefold() == word.casefold()), None)
@@ -88,17 +90,17 @@ class Argument(NamedTuple):
         return alike or word
 
     def takes(self, word: str) -> bool:
-        """Return whether a line may have `word` for it."""
+        """Return whether `word` is valid for this argument. It need not be one of the `choices`."""
         if self.least is None:
             return word.isprintable()
         return bool(_NUMBER.fullmatch(word)) and int(word) >= self.least
 
     def value(self, word: str) -> str | int:
-        """Return what node and model get for `word`."""
+        """Convert `word` to an int if it looks like one, unless the argument is annotated `str`."""
         return word if self.is_text or not _NUMBER.fullmatch(word) else int(word)
 
 
-@lru_cache(maxsize=256)  # a scenario is parsed many times, and one warning is enough
+@lru_cache(maxsize=256)  # A scenario is parsed many times, but we only warn once.
 def _warn_of_other_word(name: str, choices: tuple[str, ...], word: str) -> None:
     import logging
 
@@ -109,9 +111,12 @@ def _warn_of_other_word(name: str, choices: tuple[str, ...], word: str) -> None:
 
 
 def _choices(hint: object, names: dict[str, Any]) -> tuple[str, ...]:
-    """Return the words of `Literal[...]` or `Literal[...] | None`, if a line can say them all."""
+    """Return the values of a `Literal[...]` or `Literal[...] | None` annotation as words.
+
+    The result is empty for other annotations, or if a value cannot be written as a single word.
+    """
     if isinstance(hint, str):
-        with suppress(Exception):  # it may name what only a type checker imports
+        with suppress(Exception):  # It may use names that are imported only for type checking.
             hint = eval(hint, names)
     if get_origin(hint) is Union and get_args(hint)[1:] == (type(None),):
         hint = get_args(hint)[0]
@@ -122,10 +127,14 @@ def _choices(hint: object, names: dict[str, Any]) -> tuple[str, ...]:
 
 
 class Signature(NamedTuple):
-    """An operation of a workload.
+    """Describes one kind of operation of a workload.
 
-    reads: it changes nothing; has_answer: what the node replies counts.
-    may_refuse: its method calls `refuse` or a helper, so that a success says something, too.
+    Attributes:
+        reads: Whether the operation is read-only.
+        has_answer: Whether the node's reply is checked. It is not if the method returns `-> None`.
+        meaning: The first paragraph of the method's docstring.
+        may_refuse: Whether the method calls `refuse` or a helper. Then a success is informative
+            too.
     """
 
     kind: str
@@ -137,20 +146,24 @@ class Signature(NamedTuple):
 
     @property
     def needed(self) -> int:
-        """How many of its arguments a line must have."""
+        """The number of required arguments."""
         return sum(not one.is_optional for one in self.arguments)
 
 
 class DeclaredWorkload:
-    """A class derived from `Workload`, as one node uses it.
+    """A `Workload` subclass, analysed for use with a node that has the given `handlers`.
 
-    name: the shipped name, else that of the class; subject: what its one object is called.
-    rule: what it demands, in a sentence.
-    has_idle_judge: it has a `judge` of its own, which can never find a mistake.
-    judge_cure: sentences on why that cannot find some mistakes, or any; else empty.
-    operations: all of them by kind; handled: the kinds that the node has a handler for.
-    waiting: the kinds that the author's model may refuse; a node may let these wait instead.
-    Raises `ScenarioError` if the class cannot be a workload.
+    Raises `ScenarioError` if the class is not a valid workload.
+
+    Attributes:
+        name: The name of a built-in workload, such as "lin-kv", or else the class name.
+        subject: The name of the single object of a workload without keys, such as "counter".
+        rule: A sentence that states what the workload requires, from the class's docstring.
+        has_idle_judge: Whether the class has a custom `judge` that can never report a mistake.
+        judge_cure: A description of a flaw in the custom `judge` with a suggested fix, or "".
+        operations: The signature of each operation, by kind.
+        handled: The kinds of operations that the node has a handler for.
+        waiting: The kinds that a user's model may refuse. A node may queue these requests instead.
     """
 
     def __init__(self, cls: type[Workload], handlers: Collection[str]) -> None:
@@ -176,7 +189,7 @@ class DeclaredWorkload:
         self.handled = tuple(kind for kind in self.operations if kind in handlers)
 
     def check_judge(self, source: ClassSource) -> None:
-        """Set `judge_cure` by the source of the class."""
+        """Set `judge_cure` if a custom `judge` cannot fail or has an always-true condition."""
         idle = "can never find a mistake; return a sentence that says what is wrong"
         if self.cls.judge is not Workload.judge and (
             flaw := source.find_cure(self.cls.judge) or idle * self.has_idle_judge
@@ -187,7 +200,8 @@ class DeclaredWorkload:
         method = self.members[kind]
         if issubclass(self.cls, Convergent) or method.__module__ == UniqueIds.__module__:
             return False
-        if self.cls.judge is not Workload.judge:  # its methods are not run, and only say so
+        # With a custom `judge` the method is never run, so its `refuse` is only a declaration.
+        if self.cls.judge is not Workload.judge:
             return "refuse" in method.__code__.co_names
         return self.operations[kind].may_refuse
 
@@ -215,7 +229,7 @@ class DeclaredWorkload:
 
     @cached_property
     def without_choices(self) -> "DeclaredWorkload":
-        """The same as release 0.10 had it, where a `Literal` took any word."""
+        """This workload with its `Literal` annotations ignored, as they were in release 0.10."""
         plain = copy(self)
         plain.operations = {
             kind: one._replace(arguments=[Argument(*argument[:3]) for argument in one.arguments])
@@ -226,16 +240,19 @@ class DeclaredWorkload:
     # --- lines ----------------------------------------------------------------------------------
 
     def usage(self, kind: str) -> str:
-        """Return the form of an operation's line, such as `WRITE key value`."""
+        """Return the syntax of the scenario line for an operation, such as `WRITE key value`."""
         words = [one.usage for one in self.operations[kind.lower()].arguments]
         return " ".join([kind.upper(), *["key"] * self.has_keys, *words])
 
     def parameters(self, kind: str) -> list[str]:
-        """Return the names of what a handler gets from a line."""
+        """Return the parameter names of a node's handler for `kind`, after `self, client`."""
         return ["key"] * self.has_keys + [one.name for one in self.operations[kind].arguments]
 
     def parse(self, line: LineParser) -> Request:
-        """Return the operation of a line whose verb is one of its own; raises `ScenarioError`."""
+        """Parse a scenario line whose verb is an operation of this workload.
+
+        Raises `ScenarioError` if an argument is missing or invalid.
+        """
         kind, key = line.verb.lower(), self.subject
         if self.has_keys and not (key := line.take_text("a key")):
             raise line.error("a key that is not empty", key)
@@ -247,7 +264,7 @@ class DeclaredWorkload:
         return self.request(line.tick, kind, key, words, Request.parse_via(line))
 
     def check_choices(self, action: Action) -> None:
-        """Raise `ScenarioError` if an argument of `action` is not a word of its `Literal`."""
+        """Raise `ScenarioError` if an argument of `action` is not among its `Literal` choices."""
         if not isinstance(action, Request):
             return
         arguments = self.operations[action.kind].arguments
@@ -262,23 +279,29 @@ class DeclaredWorkload:
     def request(
         self, tick: int, kind: str, key: str, words: Sequence[str], via: int | None
     ) -> Request:
-        """Return the operation with these parts, as events report them."""
+        """Create the `Request` action for an operation with the argument `words`.
+
+        `via` is the peer that receives it, if specified. A workload without keys ignores `key`.
+        """
         key, writes = key if self.has_keys else self.subject, not self.operations[kind].reads
-        # A search makes thousands, and an action is made fastest with all fields by position.
+        # A search creates thousands of requests, and positional arguments are fastest.
         return Request(tick, key, None, via, kind, tuple(words), self.has_keys, writes)  # type: ignore[call-arg]
 
     def arguments(self, kind: str, words: Sequence[str]) -> tuple[Any, ...]:
-        """Return what the model gets; a handler gets the client and the key, if any, before it."""
+        """Convert the `words` of a scenario line to the operation's arguments, adding defaults.
+
+        The model gets exactly these. A node's handler first gets the client and the key, if any.
+        """
         known = self.operations[kind].arguments
         return (*map(Argument.value, known, words), *(one.default for one in known[len(words) :]))
 
     def written(self, kind: str, words: Sequence[str]) -> str | None:
-        """Return the word by which a write may show in a `store`: the last one that it needs."""
+        """Return the last required argument, which counts as the written value, or None if none."""
         needed = self.operations[kind].needed
         return words[needed - 1] if needed else None
 
     def final_read(self, tick: int, key: str, via: int | None) -> Request | None:
-        """Return an operation that only looks at `key`; None if the node handles no such one."""
+        """Return a request that reads `key`, or None if no handled read works without arguments."""
         known = (self.operations[kind] for kind in self.handled)
         kinds = [one.kind for one in known if one.reads and not one.needed]
         return self.request(tick, kinds[0], key, (), via) if kinds else None
@@ -287,18 +310,18 @@ class DeclaredWorkload:
 
     @property
     def methods(self) -> dict[str, Any]:
-        """Those of its methods that Ringscope calls, by name."""
+        """The workload's operations and its `start`, `draw` and `judge` overrides, by name."""
         called = {*self.operations, "start", "draw", "judge"}
         return {name: one for name, one in self.members.items() if name in called}
 
     def _decides_verdicts(self, name: str) -> bool:
-        """Return whether a verdict is silently wrong if this one of its `methods` does not run."""
+        """Return whether verdicts would be silently wrong if the method `name` never ran."""
         if name in self.operations:
             return name in self.handled and self.cls.judge is Workload.judge
-        return name != "draw"  # only the search calls it, and rejects what it returns
+        return name != "draw"  # Only the search calls `draw`, and it validates the result.
 
     def new_model(self) -> Any:
-        """Return an instance before its first operation; raises `WorkloadError`."""
+        """Return a new instance of the workload in its initial state. May raise `WorkloadError`."""
         with self.running("start"):
             model = self.cls()
             for name, value in own_copies(self._state).items():
@@ -308,7 +331,11 @@ class DeclaredWorkload:
 
     @contextmanager
     def running(self, what: str, may_refuse: bool = False) -> Iterator[None]:
-        """Turn an exception in the workload's code into a `WorkloadError` with its line."""
+        """Convert an exception in the `with` block to a `WorkloadError` with its source line.
+
+        `what` names the running method in the message. With `may_refuse`, a `RefusedError` is
+        re-raised unchanged.
+        """
         try:
             yield
         except (Exception, SystemExit) as error:
@@ -328,9 +355,15 @@ class DeclaredWorkload:
 def declared_workload(
     node: str, members: Mapping[str, object], reserved: Collection[str]
 ) -> DeclaredWorkload | None:
-    """Return the workload of the node with these `members`; None: the operations of the store.
+    """Return the workload that a node class declares, or None if it uses the store's operations.
 
-    reserved: names that a node cannot give to a handler.  Raises `ScenarioError`.
+    Args:
+        node: The name of the node class, for error messages.
+        members: The attributes of the node class, by name.
+        reserved: The names that an operation must not have, because nodes already use them.
+
+    Raises:
+        ScenarioError: If the declaration is invalid, or the node's handlers do not match it.
     """
     cls = members.get("workload")
     if isinstance(cls, Workload):
@@ -373,9 +406,9 @@ def declared_workload(
 
 
 def _is_declaration(value: object, methods: Mapping[str, Callable[..., object]]) -> bool:
-    """Return whether a node with these `methods` means `value` as its workload, rightly or not.
+    """Guess whether the attribute `workload = value` is meant to declare a workload, even wrongly.
 
-    Release 0.8 left the name to the author, and its nodes may have any text or class there.
+    The name was not reserved in release 0.8, so older nodes may use it for any string or class.
     """
     if isinstance(value, type) and issubclass(value, Workload):
         return True

@@ -1,4 +1,4 @@
-"""Random operations of a workload, for the failure search and for a node without a scenario."""
+"""Generate random workload operations, for the failure search and for nodes without a scenario."""
 
 from collections.abc import Iterable, Iterator
 from random import Random
@@ -9,16 +9,16 @@ from ringscope.actions.request import Request
 from ringscope.workloads.declared import DeclaredWorkload, WorkloadError
 from ringscope.workloads.workload import Convergent, Workload
 
-#: The key of drawn operations, unless the caller has another one.
+#: The default key of generated operations.
 USUAL_KEY = "x"
-#: Draws in a row that the node may have no handler for.
+#: How often to draw again when an operation is unsuitable, for example if it has no handler.
 _ATTEMPTS = 100
-#: Ticks that the last reads have for their answers.
+#: The final reads start this many ticks before the end of the run, so that they can be answered.
 _LAST_TICKS = 8
 
 
 class Draws:
-    """Random operations of a workload for one run; the same seed gives the same ones."""
+    """Generates random operations of a workload for one run. Equal seeds give equal operations."""
 
     def __init__(self, workload: DeclaredWorkload, seed: int | str) -> None:
         self._workload, self._random = workload, Random(seed)
@@ -26,7 +26,10 @@ class Draws:
         self._count = 0
 
     def draw(self, tick: int, via: int | None, key: str = USUAL_KEY) -> Request:
-        """Return the next operation, of a kind that the node handles; raises `WorkloadError`."""
+        """Return the next random operation, of a kind that the node has a handler for.
+
+        Raises `WorkloadError` if the workload's `draw` method fails or returns nothing usable.
+        """
         workload = self._workload
         key = key if workload.has_keys else workload.subject
         if key not in self._drawers:
@@ -70,7 +73,10 @@ class Draws:
 
 
 def translated(actions: Iterable[Action], workload: DeclaredWorkload) -> Iterator[Action]:
-    """Yield a timeline for the store with operations of `workload`, and a read for a read."""
+    """Yield `actions`, with each store operation replaced by an operation of `workload`.
+
+    Where possible, a read is replaced by a read, and a write by a random write.
+    """
     draws = Draws(workload, 1)
     for action in actions:
         if isinstance(action, ClientOperation):
@@ -84,9 +90,10 @@ def translated(actions: Iterable[Action], workload: DeclaredWorkload) -> Iterato
 def with_workload(
     actions: Iterable[Action], workload: DeclaredWorkload, seed: int, ticks: int, peers: int
 ) -> Iterator[Action]:
-    """Yield a schedule that was drawn for the store, with the operations of `workload` instead.
+    """Yield a generated schedule, with its store operations replaced by random workload operations.
 
-    Each keeps its tick, key and peer.  In a `Convergent` workload every peer reads at the end.
+    Each operation keeps its tick, key and peer. For a `Convergent` workload, every peer also reads
+    every key near the end of the run.
     """
     draws, keys = Draws(workload, seed), dict[str, None]()
     for action in actions:

@@ -38,34 +38,37 @@ from ringscope.workloads.order_search import OrderSearch
 from ringscope.workloads.shipped import OPAQUE_KINDS
 from ringscope.workloads.workload import Operation
 
-#: The limit of a search of all orders for one answer, in steps.
+#: The step limit of a full search for one answer.
 MAX_STEPS = 600_000
-#: The steps of a quick attempt.
+#: The step limit of a quick search.
 _FEW_STEPS = 2_000
-#: Further steps for each answer, so that length alone does not make a history too hard.
+#: Extra steps allowed per answer, so that length alone does not make a history too hard to check.
 _STEPS_PER_ANSWER = 300
-#: Values for `departure_cost`. The guesses may be wrong here and there in a long history, but the
-#: previous order mostly needs only one or two changes.
+#: Values for `departure_cost`. The low cost is for following the guesses, which may be wrong in
+#: many places. The high cost is for following the previous order, which usually needs few changes.
 _LOW_COST, _HIGH_COST = 4, 1_000
 
 
 class Linearizable(Checker):
-    """Checks the operations on one object, which must begin and end in order of time."""
+    """Checks that the operations on one object are linearizable, as they begin and end.
+
+    `begin` and `check` must be called in order of time.
+    """
 
     def __init__(self, workload: DeclaredWorkload) -> None:
         super().__init__(workload)
         self._states = ModelStates(workload, self._model)
         self._guesses = Guesses()
         self._order: list[Entry] = []
-        self._state_before = [0]  # for each index of the order, and for its end
+        self._state_before = [0]  # The state before each entry of the order, and after the last.
         self._indexes: dict[Entry, int] = {}  # in the order
         self._unanswered: dict[Operation, Entry] = {}  # writes, in the order of their starts
-        self._observed: set[object] = set()  # compared values, and answers in JSON
+        self._observed: set[object] = set()  # The values compared so far, and answers as JSON.
         self._opaque_kinds = OPAQUE_KINDS.get(workload.cls, ())
-        self._is_written = False  # a write has been confirmed
+        self._is_written = False  # Whether any write has succeeded.
 
     def begin(self, operation: Operation) -> None:
-        """Note an operation that has started."""
+        """Record the start of an operation. From now on, a write may take effect at any time."""
         if operation.kind not in self._opaque_kinds:
             self._opaque_kinds = ()
         if not self._workload.operations[operation.kind].reads:
@@ -75,16 +78,16 @@ class Linearizable(Checker):
             self._observed.update(operation.arguments[:-1])
 
     def end(self, operation: Operation, conditions: Conditions) -> Mistake | None:
-        """Return `check`; faults do not matter to linearizability."""
+        """Check an ended operation, and return its mistake or None. `conditions` is ignored."""
         return self.check(operation)
 
     def check(self, operation: Operation) -> Mistake | None:
-        """Find a place in the order for an answer, or return why there is none.
+        """Fit an answered operation into the sequential order, and return a mistake if impossible.
 
-        A wrong answer counts as no answer from then on.
+        An operation with a wrong answer is treated as unanswered in later checks.
 
         Raises:
-            TooHardError: If the limit of steps is reached.
+            TooHardError: If the search reaches its step limit.
         """
         if not operation.is_answered:
             return None
@@ -95,22 +98,29 @@ class Linearizable(Checker):
         return None
 
     def order(self) -> Sequence[int]:
-        """Return the numbers of the operations in the order that was found."""
+        """Return operation numbers in the sequential order that explains the answers so far."""
         return [entry.operation.number for entry in self._order]
 
     def refuses(self, operation: Operation) -> bool:
-        """Return whether the model refuses an operation after the order that was found."""
+        """Return whether the model would refuse `operation` at the end of the current order."""
         return self._states.apply(self._state_before[-1], operation)[0] is None
 
     def holds_up(self, first: Operation, second: Operation) -> bool:
-        """Return whether it refuses the `first` there, and still does after the `second`."""
+        """Return whether the model refuses `first` now, and would still refuse it after `second`.
+
+        In that case, `second` may be waiting in a queue behind `first`.
+        """
         _, after = self._states.apply(self._state_before[-1], second)
         return self.refuses(first) and self._states.apply(after, first)[0] is None
 
     def could_refuse(
         self, operation: Operation, since: int, now: int, idle: Collection[Operation]
     ) -> bool:
-        """Return whether a refusal in these ticks would be right; `idle`: these take no effect."""
+        """Return whether refusing `operation` at some time from `since` to `now` is linearizable.
+
+        The unanswered writes in `idle` are assumed to have no effect, unless the current order
+        already contains them.
+        """
         trial = copy(self)
         trial._order, trial._state_before = self._order.copy(), self._state_before.copy()
         trial._indexes = self._indexes.copy()
@@ -122,13 +132,14 @@ class Linearizable(Checker):
         return trial._place(replace(operation, started=since, ended=now, outcome="failure"), None)
 
     def is_contradiction(self, history: Sequence[Operation], required: Collection[int]) -> bool:
-        """Return whether some answers contradict each other, whether or not the others happened.
+        """Return whether the `required` answers contradict each other, whatever the others did.
 
-        Call it on a new checker, instead of `begin` and `check`.
+        Call this on a new checker, instead of `begin` and `check`.
 
         Args:
             history: All operations, in the order of their starts.
-            required: The numbers of the operations whose answers count.
+            required: The numbers of the operations whose answers must be explained. Other writes
+                may or may not have taken effect.
         """
         answered = []
         for operation in history:
@@ -143,7 +154,7 @@ class Linearizable(Checker):
         return self._search_all(answered) is None
 
     def _count(self, operation: Operation) -> None:
-        """Count an answer as checked, unless a node without memory could have given it."""
+        """Count a correct answer in `checked`, unless a node that stores nothing could give it."""
         kind = self._workload.operations[operation.kind]
         has_value = operation.outcome == "success" and kind.has_answer and operation.text != "null"
         is_refused_write = operation.outcome == "failure" and not kind.reads
@@ -173,7 +184,7 @@ class Linearizable(Checker):
         return entry
 
     def _place(self, operation: Operation, write: Entry | None) -> bool:
-        """Make the order explain a new answer, or return False and leave the order as it is."""
+        """Fit a new answer into the order and return True, or return False and change nothing."""
         without_answer = write.effect if write else None
         entry = self._set_answer(operation, write)
         answer = entry.effect.answer
@@ -206,10 +217,10 @@ class Linearizable(Checker):
         return True
 
     def _rearrange(self, new: Entry, first_shown: Sequence[Entry]) -> bool:
-        """Search an ever longer end of the order, until there is a place for `new`.
+        """Reorder longer and longer suffixes of the order until `new` fits. Return whether it does.
 
-        The first attempt goes back to the writes whose values the new answer is the first to show,
-        since their places were mere guesses until now.
+        The first suffix goes back to `first_shown`, the writes whose values no earlier answer has
+        shown, because their positions were only guesses.
         """
         order = self._order
         since = min(entry.started for entry in (new, *first_shown))
@@ -259,7 +270,7 @@ class Linearizable(Checker):
     def _new_search(
         self, kept: int, answered: Sequence[Entry], group_of: Callable[[Entry], Hashable]
     ) -> OrderSearch:
-        """Return a search for what follows the first `kept` entries of the order."""
+        """Return a search that keeps the first `kept` entries of the order and sorts the rest."""
         unanswered = [
             entry
             for entry in self._unanswered.values()
@@ -296,7 +307,7 @@ class Linearizable(Checker):
             self._state_before.append(entry.effect[self._state_before[-1]])
 
     def _busiest_tick(self, new: Entry) -> Overlap:
-        """Return the tick in which the most operations could take effect."""
+        """Return the largest group of concurrent operations, and the tick of their overlap."""
         entries = dict.fromkeys([*self._order, *self._unanswered.values(), new])
         starts, ends = sorted(e.started for e in entries), sorted(e.ended for e in entries)
         tick = max(starts, key=lambda at: bisect_right(starts, at) - bisect_left(ends, at))
@@ -309,10 +320,11 @@ class Linearizable(Checker):
     # --- explaining a wrong answer ----------------------------------------------------------------
 
     def _explain(self, operation: Operation) -> Mistake:
-        """Return what the model answers instead, in the order that explains all other answers.
+        """Return a `Mistake` that states which answer the model expects for `operation`.
 
-        That answer is taken where the operation already is in the order, or else at the end of the
-        order. Both places are within the operation's time, so that answer would have been right.
+        The model is run at the operation's position in the order, or else at the end of the order.
+        Both lie between the operation's start and end, so the expected answer would have been
+        valid.
         """
         states, write = self._state_before, self._unanswered.get(operation)
         end = self._indexes.get(write, len(self._order)) if write else len(self._order)

@@ -1,4 +1,4 @@
-"""The states of a sequential model, numbered, so that a search compares and stores only numbers."""
+"""Number the states of a sequential model, so that a search only compares and stores integers."""
 
 import marshal
 from collections import deque
@@ -13,14 +13,14 @@ from ringscope.workloads.answers import answer_text
 from ringscope.workloads.declared import DeclaredWorkload, WorkloadError
 from ringscope.workloads.workload import Operation, RefusedError, Workload
 
-#: The value of an `Effect` in a state in which the model gives another answer.
+#: The value of an `Effect` for a state in which the model's answer differs from the client's.
 IMPOSSIBLE: Final = -1
-#: The answer of an `Effect` for an operation whose client got none. It is not valid JSON.
+#: The answer of an unanswered operation, which matches any answer. It is not valid JSON.
 _ANY_ANSWER = ""
 
 _SCALARS = frozenset({int, str, type(None)})
-#: A model with more elements is large.  A queue passes through thousands of large states, so only
-#: the last `_RECENT` are kept, and each `_KEPT_EVERY`th; the others are computed again if needed.
+#: A model with more than `_LARGE` elements is large. A queue has thousands of large states, so we
+#: keep only the last `_RECENT` and every `_KEPT_EVERY`th, and compute the others again if needed.
 _LARGE, _RECENT, _KEPT_EVERY = 32, 256, 128
 #: The longest text in a small model, in characters.
 _LONG_TEXT = 2_000
@@ -30,19 +30,22 @@ _SmallKey: TypeAlias = tuple[tuple[str, Any], ...]
 
 
 class ModelStates:
-    """Runs the model of a workload; state 0 is its first.  Methods may raise `WorkloadError`.
+    """Runs operations on a workload's model, numbers the resulting states and caches the results.
+
+    State 0 is the initial model `first`. Methods raise `WorkloadError` if the model's code fails.
 
     Attributes:
-        runs: How often an operation has been run on the model.
+        runs: How often an operation was actually run, and not taken from the cache.
     """
 
     def __init__(self, workload: DeclaredWorkload, first: Workload) -> None:
         self.runs = 0
         self._workload = workload
-        # For each state: the one from which it was first reached, by what, and at which depth.
+        # For each state: the state and operation that first led to it, and its distance from state
+        # 0.
         self._origins: list[tuple[int, Operation | None, int]] = [(0, None, 0)]
         self._results: dict[tuple[int, str], tuple[str | None, int]] = {}  # by state and request
-        self._small: dict[int, _SmallKey] = {}  # such a key is enough to rebuild the model
+        self._small: dict[int, _SmallKey] = {}  # A model can be rebuilt from its small key.
         self._kept = {0: first}
         self._recent: dict[int, Workload] = {}
         self._class = type(first)
@@ -54,7 +57,7 @@ class ModelStates:
             self._small[0] = small
 
     def apply(self, state: int, operation: Operation) -> tuple[str | None, int]:
-        """Return the answer of the model (None: it refuses), and its state afterwards."""
+        """Run `operation` in `state`. Return the JSON answer (None if refused) and new state."""
         if (result := self._results.get((state, operation.request))) is None:
             result = self._results[state, operation.request] = self._run(state, operation)
         return result
@@ -71,7 +74,8 @@ class ModelStates:
         except RefusedError:
             return None, state
         except (Exception, SystemExit):
-            # Entering this block for every run would take as long as the run itself.
+            # We enter this block only after an error, because it is as slow as the operation
+            # itself.
             with workload.running(f"“{operation.request}”"):
                 raise
         after = self._numbers.setdefault(key, len(self._origins))
@@ -135,11 +139,14 @@ class Effect(dict[int, int]):
 
 
 def _small_key(model: Workload) -> _SmallKey | None:
-    """Return a key for a model that has only numbers, texts and at most one short list of them."""
+    """Return the attributes of a small model as a hashable tuple, or None for other models.
+
+    A small model has only integers, short strings, None, and at most one short list of scalars.
+    """
     key, has_list = [], False
     for name, value in model.__dict__.items():
         kind = type(value)
-        if kind is list and not has_list:  # two attributes might share a list
+        if kind is list and not has_list:  # Two lists might be the same object.
             if len(value) > _LARGE or not _SCALARS.issuperset(map(type, value)):
                 return None
             value, has_list = tuple(value), True
@@ -163,7 +170,7 @@ def _digest(data: bytes) -> bytes:
 
 
 def _copy(model: Workload) -> Workload:
-    """Return a deep copy, which most models allow to be made quickly."""
+    """Return a deep copy of `model`, avoiding the slow `deepcopy` if its containers are flat."""
     containers = [one for one in vars(model).values() if type(one) not in _SCALARS]
     is_shared = len({*map(id, containers)}) < len(containers)
     if is_shared or hasattr(model, "__slots__") or not all(map(_is_flat, containers)):
@@ -180,7 +187,7 @@ def _is_flat(value: Any) -> bool:
 
 
 def identity_of(value: Any) -> Hashable:
-    """Return what is equal only for values, such as states of a model, that behave alike."""
+    """Return a hashable key for `value`, such that values with equal keys behave the same."""
     if type(value) in _SCALARS:
         return value  # type: ignore[no-any-return]
     if isinstance(value, dict):
@@ -188,7 +195,7 @@ def identity_of(value: Any) -> Hashable:
     if isinstance(value, list | tuple | deque):
         if not _is_flat(value):
             return type(value), *map(identity_of, value)
-        # For a long queue, `marshal` is much faster than `repr`; version 2 writes equals alike.
+        # `marshal` is much faster than `repr`, and its version 2 gives equal values equal bytes.
         is_long = len(value) > _LARGE
         return type(value), _digest(marshal.dumps([*value], 2)) if is_long else tuple(value)
     if isinstance(value, set | frozenset):
@@ -197,6 +204,5 @@ def identity_of(value: Any) -> Hashable:
         return (*((name, identity_of(one)) for name, one in sorted(vars(value).items())),)
     if isinstance(value, bool | float | bytes | Enum) or callable(value):
         return type(value), value
-    return type(value), identity_of(
-        [*islice(value.__reduce_ex__(4), 1, 3)]
-    )  # as it would be copied
+    # Any other object is identified by the data that `copy` would use to rebuild it.
+    return type(value), identity_of([*islice(value.__reduce_ex__(4), 1, 3)])

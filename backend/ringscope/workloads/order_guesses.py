@@ -13,18 +13,21 @@ from typing import Any, NamedTuple
 from ringscope.workloads.model_states import IMPOSSIBLE, Effect
 from ringscope.workloads.workload import Operation
 
-#: How many writes of a chain such as `write 1`, `cas 1 2`, `cas 2 3` are followed.
+#: The maximum length of a chain of writes, such as `write 1`, `cas 1 2`, `cas 2 3`, to follow.
 _MAX_CHAIN = 8
 
 
 class Hint(NamedTuple):
-    """What answers have shown about the value of a write, which is its last argument.
+    """Evidence about a write's position in the order, from the answers that contain its value.
+
+    The value of a write is its last argument.
 
     Attributes:
-        shown: The tick and the number of the first answer with the value, and its index there.
+        shown: A sort key for the first answer with the value. It consists of the answer's tick, its
+            operation number, and the position of the value in it.
         ahead: Writes whose `shown` is less than this probably came earlier.
-        not_before: The latest start of the writes that were shown before the value.
-        wanted_until: The latest start of an operation that has found the value.
+        not_before: The latest start tick of the writes whose values were shown before this value.
+        wanted_until: The latest start tick of an operation that has seen the value.
     """
 
     shown: tuple[float, ...] = (inf,)
@@ -34,14 +37,14 @@ class Hint(NamedTuple):
 
 
 class Entry:
-    """An operation as the search sees it.
+    """An operation, with the data that the search for a sequential order needs about it.
 
     Attributes:
-        ended: The tick of its answer; infinite if it has none.
-        effect: What it does to the model, given its answer.
+        ended: The tick of its answer, or infinity if it has none.
+        effect: The state transitions of the model that are consistent with its answer.
         is_read: Whether it changes nothing. This is also true of a refused write.
-        is_required: False if it may also never have happened, although it has an end.
-        sources: The writes whose values it has found.
+        is_required: Whether the order must contain it. If False, it may be left out.
+        sources: The writes whose values it has returned or compared against.
     """
 
     hint = Hint()
@@ -55,7 +58,7 @@ class Entry:
 
 
 class Guesses:
-    """Collects hints about the writes on one object, and ranks the writes with them."""
+    """Collects hints from the answers about one object, to guess the order of its writes."""
 
     def __init__(self) -> None:
         self._writers: dict[Any, Entry] = {}  # the latest write of each value
@@ -65,7 +68,7 @@ class Guesses:
         self._latest_shown: list[tuple[float, int]] = [(-inf, 0)]
 
     def add_write(self, entry: Entry) -> None:
-        """Note a write that has started."""
+        """Record the start of a write, so that later answers can be matched to its value."""
         if arguments := entry.operation.arguments:
             entry.sources = [self._writers[v] for v in arguments[:-1] if v in self._writers]
             self._writers[arguments[-1]] = entry
@@ -73,7 +76,10 @@ class Guesses:
                 self._unseen_texts[arguments[-1]] = None
 
     def add_answer(self, entry: Entry, text: str) -> dict[Entry, Hint]:
-        """Note an answer in JSON. Return the earlier hints of the writes that it shows."""
+        """Update the hints of the writes whose values occur in the JSON answer `text`.
+
+        Returns their previous hints, so that the caller can undo the update.
+        """
         if text != "null":
             values = [int(text)] if text.isdigit() else self._values_in(json.loads(text))
             shown = [self._writers[v] for v in values if v in self._writers]
@@ -86,7 +92,7 @@ class Guesses:
                 hint = earlier[write] = earlier.get(write, write.hint)
                 if hint.shown[0] == inf:
                     place = entry.ended, entry.operation.number, index, -depth
-                    # Overlapping answers that consume their values, as of a queue, may be swapped.
+                    # Concurrent operations that remove values, such as `pop`, may be swapped.
                     ahead = place if entry.is_read or index else (entry.started,)
                     write.hint = Hint(place, ahead, not_before if not depth else 0, entry.started)
                     self._unseen_texts.pop(write.operation.arguments[-1], None)  # type: ignore[arg-type]
@@ -100,10 +106,13 @@ class Guesses:
         return earlier
 
     def rank(self, writes: list[Entry], due: Entry, state: int) -> Iterator[Entry]:
-        """Yield all `writes`, beginning with the one that most likely comes next in `state`."""
+        """Yield all `writes`, beginning with the one that most likely comes next in `state`.
+
+        `due` is the earliest answer that is not in the order yet. The list is sorted in place.
+        """
         writes.sort(key=lambda entry: (entry.hint.shown, entry.ended))
         if best := self._find_needed(writes, due, state):
-            for _ in range(2):  # a write that comes first may have to follow yet another one
+            for _ in range(2):  # The earlier write may itself have to follow another write.
                 earlier = (e for e in writes if self._precedes(e, best, due, state))
                 if not (first := next(earlier, None)):
                     break
@@ -112,7 +121,7 @@ class Guesses:
         yield from (entry for entry in writes if entry is not best)
 
     def _find_needed(self, writes: list[Entry], due: Entry, state: int) -> Entry | None:
-        """Return the due write if it fits, or else a write that brings the due answer closer."""
+        """Return `due` if it is a write that fits `state`, else a write that helps it, or None."""
         goal: Entry | None = due
         for _ in range(_MAX_CHAIN):
             if goal is None or goal.effect[state] != IMPOSSIBLE:

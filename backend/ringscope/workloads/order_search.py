@@ -33,27 +33,31 @@ from ringscope.workloads.order_guesses import Entry
 
 #: Running the model takes about as long as this many other steps.
 _STEPS_PER_RUN = 10
-#: Placing an unanswered write whose value no answer shows counts as this many departures.
+#: Placing an unanswered write whose value no answer shows costs this many departures from a guess.
 _UNLIKELY = 8
 #: A register has about one state for each running write. The relaxed check gives up on a model
 #: with far more, whose states would only keep multiplying.
 _SPARE_STATES, _STATES_PER_MOVE = 64, 4
 
-#: The index of the due answer; a bit for each placed answer from that one on; a bit for each placed
-#: write without an answer; the model's state; the state before the last write if rule 4 applies;
-#: and the order so far, as nested pairs of its last entry and the rest.
+#: A node of the search consists of (1) the index of the due answer, (2) a bit for each placed
+#: answer from that index on, (3) a bit for each placed unanswered write, (4) the model's state, (5)
+#: the state before the last write if rule 4 applies, and (6) the order so far, as a linked list of
+#: (last entry, rest) pairs.
 _Node: TypeAlias = tuple[int, int, int, int, int | None, Any]
 #: Sorts writes by how likely they come next, given the due answer and the state.
 Ranking: TypeAlias = Callable[[list[Entry], Entry, int], Iterable[Entry]]
 
 
 class OrderSearch:
-    """Orders operations, beginning in `state`. A method raises `TooHardError` after `max_steps`.
+    """Searches for a sequential order of operations that explains their answers.
+
+    Its methods raise `TooHardError` when they exceed `max_steps`.
 
     Args:
+        state: The number of the model state in which the order begins.
         answered: The operations with an answer, sorted by their ends.
         unanswered: The writes without an answer, sorted by their starts.
-        groups: Has equal values for interchangeable writes.
+        groups: Maps each write to a key that is equal for interchangeable writes.
     """
 
     def __init__(
@@ -83,11 +87,12 @@ class OrderSearch:
         self._steps = self._max_steps = 0
 
     def find_order(self, max_steps: int, rank: Ranking, departure_cost: int) -> list[Entry] | None:
-        """Return an order that has all required answers, or None if there is none.
+        """Return an order that explains all required answers, or None if there is none.
 
         Args:
-            rank: Sorts the writes that can come next.
-            departure_cost: How many placed answers make up for one departure from the guesses.
+            rank: Sorts the writes that can come next, most likely first.
+            departure_cost: The penalty for not taking the first choice of `rank`. The search
+                prefers paths with many placed answers, and each penalty cancels this many of them.
         """
         self._limit(max_steps)
         visited: dict[tuple[int, int, int], list[int]] = {}
@@ -118,7 +123,7 @@ class OrderSearch:
         return None
 
     def is_impossible(self, max_steps: int) -> bool:
-        """Return True if a relaxed check proves that there is no order.
+        """Return True if a fast approximation proves that no order exists. False proves nothing.
 
         The check merges all orders that lead to the same state. For that state, it keeps the
         answers that any of the orders has placed, and the writes that all of them have used. It
@@ -126,7 +131,8 @@ class OrderSearch:
         """
         self._limit(max_steps)
         states = {self._state: (0, 0)}
-        used_by: dict[int, int] = {}  # for an answer's bit, the writes used whenever it is placed
+        # For each answer's bit, the writes that are used in every order that places the answer.
+        used_by: dict[int, int] = {}
         moves: dict[Entry, int] = {}
         for index, due in enumerate(self._answered):
             reads, writes, started = self._window(index)
@@ -159,7 +165,7 @@ class OrderSearch:
         return False
 
     def _children(self, node: _Node, rank: Ranking, without: int) -> Iterator[_Node]:
-        """Yield the nodes that can follow; `without`: bits of unanswered writes to leave out."""
+        """Yield the successors of `node`, skipping unanswered writes in the bit set `without`."""
         index, placed, spent, state, before, path = node
         due = self._answered[index]
         if not due.is_required:
@@ -186,7 +192,7 @@ class OrderSearch:
     def _settle(
         self, index: int, placed: int, spent: int, state: int, before: int | None, path: Any
     ) -> _Node:
-        """Return the node after placing all reads that fit, and moving on to the due answer."""
+        """Return the search node after placing all reads that fit and skipping placed answers."""
         while True:
             while placed & 1:
                 index, placed, before = index + 1, placed >> 1, None
@@ -201,7 +207,10 @@ class OrderSearch:
                 return index, placed, spent, state, before, path
 
     def _window(self, index: int) -> tuple[list[Entry], list[Entry], int]:
-        """Return what is running when an answer ends: reads, writes, bits of unanswered writes."""
+        """Return the operations that are running when the answer at `index` ends.
+
+        The result has the reads, the answered writes, and a bit set of the unanswered writes.
+        """
         while len(self._windows) <= index:
             first = len(self._windows)
             reads, writes, started = self._windows[-1] if first else ([], [], 0)
@@ -240,4 +249,4 @@ def _unnest(path: Any) -> list[Entry]:
     return order[::-1]
 
 
-SearchLimitError = TooHardError  # its name in release 0.11
+SearchLimitError = TooHardError  # This is its name in release 0.11.

@@ -1,11 +1,14 @@
-"""The workloads that come with Ringscope.  All but the store have Maelstrom's names and meaning."""
+"""The built-in workloads. All except `Store` have the same name and meaning as in Maelstrom.
+
+The docstrings of the classes and of their operations are texts for users.
+"""
 
 from random import Random
 from typing import Annotated
 
 from ringscope.workloads.workload import Convergent, Operation, Workload
 
-#: An argument that is a whole number from 0 on.
+#: The annotation for an argument that must be a non-negative integer.
 Natural = Annotated[int, 0]
 
 
@@ -137,7 +140,7 @@ class UniqueIds(Workload):
         return f"Peer {first.peer} had given out the same id at tick {first.ended}."
 
 
-#: By the name that a node may declare.
+#: The built-in workloads, by the name that a node uses to declare them.
 WORKLOADS: dict[str, type[Workload]] = {
     "store": Store,
     "lin-kv": LinKv,
@@ -146,11 +149,11 @@ WORKLOADS: dict[str, type[Workload]] = {
     "broadcast": Broadcast,
     "unique-ids": UniqueIds,
 }
-#: Operations that only store a value, return it or compare it for equality. In a history without
-#: others, values that are never returned or compared are interchangeable.
+#: The operations that only store a value, return it or compare it for equality. If a history has no
+#: other operations, then values that are never returned or compared are interchangeable.
 OPAQUE_KINDS: dict[type[Workload], tuple[str, ...]] = {
     Store: ("create", "read", "update", "delete"),
     LinKv: ("read", "write", "cas"),
 }
-#: What sentences call the one object of those without keys.
+#: The noun that messages use for the single object of a workload without keys.
 SUBJECTS = {GCounter: "counter", GSet: "set", Broadcast: "messages", UniqueIds: "ids"}

@@ -1,21 +1,24 @@
-"""Whether a number is the sum of some of the additions to a counter (subset sum)."""
+"""Solve the subset sum problem, to check whether a counter's value is possible."""
 
 from collections.abc import Mapping
 
-#: Up to here the sums are the bits of one number; above, they are a set of at most so many.
+#: For targets up to `_LARGEST_IN_BITS`, the reachable sums are stored as the bits of an integer.
+#: For larger targets, they are stored in a set of at most `_MOST_SUMS` elements.
 _LARGEST_IN_BITS, _MOST_SUMS = 1 << 22, 1 << 16
 
 
 def is_sum_of_some(wanted: int, amounts: Mapping[int, int]) -> bool:
-    """Return whether some additions come to `wanted`; also True if that is too hard to tell.
+    """Return whether some of the amounts add up to `wanted`, or True if that is too hard to decide.
 
-    amounts: how often each amount, none of them negative, was added.
+    `amounts` maps each amount, which must not be negative, to how often it may be used.
     """
     total = sum(amount * times for amount, times in amounts.items())
-    wanted = min(wanted, total - wanted)  # those that are left out come to the rest
+    wanted = min(wanted, total - wanted)  # The unused amounts add up to the remainder.
     if wanted <= 0:
         return wanted == 0
-    parts = []  # 5 equal additions are parts of 1, 2 and 2 of them, which give any number up to 5
+    # Equal amounts are bundled. For example, 5 become bundles of 1, 2 and 2, which give any count
+    # to 5.
+    parts = []
     for amount, times in amounts.items():
         size = 1
         while times > 0 and amount <= wanted:

@@ -1,4 +1,4 @@
-"""Tells from its bytecode whether a user's check can fail at all: an invariant, or a `judge`."""
+"""Determine from the bytecode whether a user's invariant or `judge` function can ever fail."""
 
 from collections.abc import Collection, Sequence
 from dis import get_instructions
@@ -7,7 +7,7 @@ from typing import Any
 
 
 def returns_only(function: Any, constants: Collection[object]) -> bool:
-    """Return whether a function is sure to return one of these constants, if it returns."""
+    """Return True if every `return` in `function` certainly returns one of `constants`."""
     if (code := getattr(function, "__code__", None)) is None or code.co_freevars:
         return False
     before = None
@@ -25,9 +25,12 @@ def returns_only(function: Any, constants: Collection[object]) -> bool:
 
 
 def may_raise(function: Any, codes: Sequence[CodeType]) -> bool:
-    """Return whether a function may raise on purpose; `codes`: of helpers that it may call."""
+    """Return whether `function` or a helper that it uses contains a `raise` or an assertion.
+
+    `codes` are the code objects of the possible helpers, which are matched by name.
+    """
     reached, names = [function.__code__], set[str]()
-    for part in reached:  # grows
+    for part in reached:  # The list grows during the loop.
         new = {*part.co_names} - names
         names |= new
         reached += (one for one in codes if one.co_name in new)
@@ -37,5 +40,8 @@ def may_raise(function: Any, codes: Sequence[CodeType]) -> bool:
 
 
 def can_fail(function: Any, codes: Sequence[CodeType], passing: Collection[object]) -> bool:
-    """Return whether a function may raise on purpose, or return anything but `passing` results."""
+    """Return whether `function` may raise on purpose or return a value that is not in `passing`.
+
+    `codes` are the code objects of the helpers that it may call.
+    """
     return not returns_only(function, passing) or may_raise(function, codes)

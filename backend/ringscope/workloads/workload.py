@@ -1,4 +1,4 @@
-"""`Workload`, the base class of what clients ask, and `Operation`, one thing that they asked."""
+"""`Workload`, the base class that defines client operations, and `Operation`, a single request."""
 
 import json
 from collections.abc import Sequence
@@ -10,70 +10,80 @@ from ringscope.events import Outcome
 
 
 class RefusedError(Exception):
-    """The model refuses an operation."""
+    """Raised by `Workload.refuse` when the model rejects an operation."""
 
 
 class Workload:
-    """The operations of clients, as one object on one machine would carry them out.
+    """Base class for a sequential model, which defines client operations and their right answers.
 
-    Each method that you add is an operation, unless its name begins with `_`.  `add(self, delta)`
-    is the line `AT 20 ADD 3`, and calls `add(self, client, delta)` of a node whose class sets
-    `workload`.  What the method returns is the right answer; with `-> None`, any answer is.  An
-    argument is a whole number if it looks like one, else a text; annotate it as `int` or `str` to
-    get only those.  A `Literal` lists single words or whole numbers, which a line may write in any
-    case; another word gets a warning.
-    If the last arguments have a `Literal` and a default, a line may omit them.
+    Write the model as a single object on a single machine. Each method that you add is an
+    operation, unless its name begins with `_`. For example, `add(self, delta)` allows the scenario
+    line `AT 20 ADD 3`, which calls `add(self, client, delta)` on a node whose class sets
+    `workload`. The method's return value is the right answer. If it is annotated `-> None`, any
+    answer is accepted.
 
-    The node's answers must be linearizable: in some order of the operations, in which each takes
-    effect between its start and its end, this model gives the same answers.  The first paragraph of
-    the docstring says so in the user's words.  An exception in the model violates consistency.
+    An argument is an integer if it looks like one, and otherwise a string. Annotate it as `int` or
+    `str` to get only that type. A `Literal` lists the expected words or integers. A line may write
+    them in upper or lower case, and any other word causes a warning. A line may omit the last
+    arguments if they have a `Literal` and a default.
+
+    The node's answers must be linearizable: this model must give the same answers for some order of
+    the operations, in which each takes effect between its start and its end. The first paragraph of
+    your class's docstring is shown as the rule. An exception in the model violates consistency.
 
     Attributes:
-        has_keys: Whether there is one object for each key.  Lines and the node's handlers then have
-            the key before the other arguments; the model does not get it.
-        reads: The operations that change nothing.  For them, `None` is the same as a refusal.
+        has_keys: Whether there is one object for each key. Scenario lines and the node's handlers
+            then have the key before the other arguments, but the model's methods do not.
+        reads: The names of the read-only operations. If they return None, that counts as a refusal.
     """
 
     has_keys: ClassVar[bool] = False
     reads: ClassVar[Sequence[str]] = ("read",)
 
     def start(self) -> None:
-        """Set the attributes that are the state before the first operation."""
+        """Override this to set the attributes that make up the model's initial state."""
 
     def refuse(self) -> NoReturn:
-        """End this operation without any change; the node has to call `refuse`, too."""
+        """Reject the current operation without changing the state. The node must also refuse it."""
         raise RefusedError("only an operation of a linearizable workload can refuse")
 
     def draw(self, random: Random, number: int) -> Sequence[str | int] | str | None:
-        """Return an operation for the failure search, as in `return "add", random.randint(1, 5)`.
+        """Override this to return a random operation for the failure search.
 
-        `number` counts from 1.  By default all operations are equally likely, and each argument is
-        `number`, or any word of its `Literal`.  Attributes that it sets last for one key in one
-        run, and the model never sees them.
+        An example is `return "add", random.randint(1, 5)`. `number` counts the operations from 1.
+        By default all operations are equally likely, and each argument is `number` or a word of its
+        `Literal`. This method runs on a separate instance for each key and run, so it may set
+        attributes without affecting the model.
         """
         return None
 
     def judge(self, operation: "Operation") -> "str | tuple[str, Operation] | None":
-        """Override it to check something other than linearizability; return what is wrong, or None.
+        """Override this to check answers by your own rule instead of linearizability.
 
-        It gets each operation that is answered or refused, in order, and may keep attributes.  The
-        methods of the operations are then not called.  With `return sentence, other`, an
-        explanation also shows the operation that this one contradicts.
+        It is called for each answered or refused operation in order, and may keep state in
+        attributes. The methods of the operations are then not called.
+
+        Returns:
+            None if the answer is right, and otherwise a sentence that says what is wrong. Return
+            `sentence, other` to also show an operation that this one contradicts.
         """
         raise NotImplementedError
 
 
 class Convergent(Workload):
-    """A workload in which a read may be behind, but only for a while.
+    """Base class for eventually consistent workloads, in which a read may be stale for a while.
 
-    Operations must commute, and `read` must return a number or a set that only grows.  A read may
-    show nothing that no client has sent.  When no fault has been in the way for the node's
-    `recovers_within` ticks, and no more peers are down than it `tolerates`, the read must show all
-    that was confirmed or read before them, except at peers that have lost their memory since.
+    Operations must commute, and `read` must return a number or a set that only grows. The node's
+    answers must follow these rules:
 
-    A tick is calm if no fault loses or delays messages, and no peer stops or starts.  A list has no
-    element more often than it was sent.  A counter's read is the sum of some whole additions; with
-    more than 16 of them in doubt and sums in the millions, only its bounds may be checked.
+    - A read shows only what clients have sent. A list has no element more often than it was sent.
+    - After `recovers_within` fault-free ticks, a read shows everything that was confirmed or read
+      before those ticks, unless the peer that gave that answer has lost its memory since.
+    - A counter is the sum of some of the additions. With more than 16 uncertain additions and sums
+      in the millions, only its bounds may be checked.
+
+    A tick is fault-free if no fault loses or delays messages, no peer stops or starts, and no more
+    peers are down than the node `tolerates`.
     """
 
 
@@ -82,16 +92,16 @@ class Operation:
     """An operation as its client sees it.
 
     Attributes:
-        number: From 1 over the whole run.
-        kind: The name of its method.
-        arguments: Those of its method.
-        request: Its line in lower case, such as `write x 3`.
-        peer: Whom the client asked.
+        number: Its number in the whole run, counted from 1.
+        kind: The name of the workload's method.
+        arguments: The arguments for that method.
+        request: Its scenario line in lower case, such as `write x 3`.
+        peer: The peer that received the request.
         started: The tick in which it began.
         ended: The tick in which it ended, or None.
         outcome: `success`, `failure` for a refusal, `timeout`, `lost`, or None while it runs.
-        text: What the node replied, as JSON.
-        history: For a `judge`, all operations on its object that have begun, answered or not.
+        text: The node's reply, as JSON.
+        history: For a `judge`, all operations on the same object that have begun, answered or not.
     """
 
     number: int
@@ -103,15 +113,16 @@ class Operation:
     ended: int | None = None
     outcome: Outcome | None = None
     text: str = "null"
-    # No field of the dataclass: it contains this operation, so `asdict` would never end.
+    # This is not a dataclass field, because it contains this operation and `asdict` would never
+    # end.
     history = cast("Sequence[Operation]", ())
 
     @property
     def answer(self) -> Any:
-        """What the node replied, with lists in place of tuples and sets."""
+        """The node's reply as a Python value, with lists in place of tuples and sets."""
         return json.loads(self.text)
 
     @property
     def is_answered(self) -> bool:
-        """Whether the client knows the outcome; otherwise it may take effect at any later time."""
+        """Whether the operation succeeded or was refused. If not, it may yet take effect later."""
         return self.outcome in ("success", "failure")

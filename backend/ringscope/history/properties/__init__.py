@@ -1,8 +1,12 @@
-"""Properties: rules that every run is checked against after each tick.
+"""Properties: the rules, such as durability, that every run is checked against after each tick.
 
-A property is a class, and its name in `PROPERTIES`.  Safety properties stay violated once they are.
-Liveness properties are open until a deadline before they are violated: failure detection and
-stabilisation only guarantee a result *eventually*, but a run ends.
+Each property is a subclass of `Property`, and the built-in store has those in `PROPERTIES`.
+`PropertyMonitor` passes events to the properties and records their verdicts. Begin with the module
+`property`, or with `judge_run` to check a whole run.
+
+A violated safety property stays violated. A liveness property may be false for a while, because
+failure detection and stabilisation only guarantee a result *eventually*. Since a run is finite, its
+status is "open" until a deadline, and "violated" after that.
 """
 
 import builtins
@@ -67,21 +71,21 @@ PROPERTIES: tuple[type[Property], ...] = (
     Agreement,
     Progress,
 )
-#: Those that only runs of users' nodes have.
+#: The properties that only runs of a user's node have.
 NODE_PROPERTIES: tuple[type[Property], ...] = (Code, Invariant, Eventually, Detection)
-#: Those that a node can choose besides `PROPERTIES`, or gets instead of one with the same name.
+#: Liveness properties for a user's node. They add to `PROPERTIES`, or replace an entry by name.
 NODE_LIVENESS: tuple[type[Property], ...] = (node_progress.Progress, Convergence)
-#: Those that a node gets instead of one with the same name, if its `Recovery.is_strict`.
+#: These replace the properties of the same name if the node has to stay recovered (`is_strict`).
 _STAYING_TRUE = (relapses.Replicas, relapses.Completeness, relapses.Agreement)
-#: Likewise, but only without a workload, since only its model knows what an answer means.
+#: These do the same, but only for a node without a workload, because they interpret its answers.
 _READ_BACK = (read_back.Durability, read_back.Convergence)
 _UNITS = {one.name: one.unit for one in PROPERTIES + NODE_PROPERTIES + NODE_LIVENESS}
 
 
 def properties_of(scenario: Scenario) -> tuple[type[Property], ...]:
-    """Return the properties that the peers of `scenario` are meant to have.
+    """Return the property classes that a run of `scenario` is checked against.
 
-    Raises `ScenarioError` if a user's node names an unknown one.
+    Raises `ScenarioError` if a user's node names an unknown property.
     """
     offered, known = scenario.capabilities, {one.name: one for one in PROPERTIES}
     if offered.needs_calm:
@@ -108,18 +112,26 @@ def properties_of(scenario: Scenario) -> tuple[type[Property], ...]:
 
 
 class PropertyChange(msgspec.Struct, frozen=True, gc=False):
-    """A new verdict on a property, which counts from snapshot `tick` on.
+    """A new verdict on a property, which is valid from the snapshot `tick` on.
 
-    text: the reason in a sentence.  key: a key that shows it, if it is about keys.
-    cures: if the store waits for peers, what ends that.
-    kind: what is wrong or undecided.  peers, transaction: those that it is about.
-    claim: the author's claim that is false.  place: the `file:line` of an exception.
-    brief: a shorter sentence, if `text` quotes an exception or gives `advice`; else empty.
-    advice: the `cures`, or else the `needed_timeout`, in a sentence.
-    checked: how many cases it rests on; 0 if its kind is `unchecked`, None if it is no property.
-    needed_timeout: the `OPERATION_TIMEOUT` for operations that had no time for their rounds.
-    unchanged: the author's invariants that were never at stake: nothing that they read has changed.
-    deadline: if it is open, the last tick that recovery may take; null if there is no such limit.
+    Attributes:
+        standing: The status of the property: "holds", "open" or "violated".
+        text: A sentence that gives the reason.
+        key: A key that shows the problem, if it is about keys.
+        cures: Suggested fixes, if the store is waiting for peers.
+        kind: The type of the problem, or empty if there is none.
+        peers: The peers that the verdict is about.
+        transaction: The number of the operation that the verdict is about.
+        claim: The user's invariant or liveness condition that is false.
+        place: The `file:line` of an exception.
+        brief: A shorter `text`, if that quotes an exception or gives advice. Otherwise empty.
+        advice: What the user can do, for example `cures` or `needed_timeout` as a sentence.
+        checked: How many cases were checked. It is 0 if `kind` is "unchecked", and null if there is
+            no count, as for the verdict "assumptions".
+        needed_timeout: The `OPERATION_TIMEOUT` to set, if operations had too little time.
+        unchanged: The user's invariants that were not exercised, because their inputs never
+            changed.
+        deadline: For an open verdict, the last tick that recovery may take, or null for no limit.
     """
 
     tick: int
@@ -141,14 +153,14 @@ class PropertyChange(msgspec.Struct, frozen=True, gc=False):
     deadline: int | None = None
 
 
-#: A count is a change once it has grown by one part in so many, or a long run would have one in
-#: every tick.
+#: A growing count of checked cases is recorded once it has grown by 1/200. Otherwise a long run
+#: would record a change in every tick.
 _STEPS = 200
 
 
 @cache
 def _receivers(properties: Sequence[type[Property]]) -> Mapping[type[Any], Sequence[int]]:
-    """Return the indexes of the properties that receive each type of event."""
+    """Map each event type to the indexes of the `properties` that subscribe to it."""
     kinds = {
         kind: [index for index, one in enumerate(properties) if issubclass(kind, one.events)]
         for kind in get_args(AnyEvent)
@@ -157,17 +169,19 @@ def _receivers(properties: Sequence[type[Property]]) -> Mapping[type[Any], Seque
 
 
 class PropertyMonitor:
-    """Judges all properties after each tick, and collects new verdicts in `changes`.
+    """Checks the properties of a run after each tick, and collects new verdicts in `changes`.
 
-    membership, copies: must receive each event first.
-    marks: gets a mark for the first violation of each property.
-    scenario: default is the one in `RunStarted`.  Logs of other programs have none, and do not
-    contain enough to judge them, so there are no verdicts.
-    counts_along: a verdict that only counts more cases is a change at once, as the page needs it.
-    Otherwise it becomes one after the last tick, or with `record_counts`.
-    only: the name of the one property to judge; None: all.
-    postpones: a property that `can_wait` is judged only in the end, so its changes lack the
-    verdicts between the first and the last, except for violations and the recovery from them.
+    Args:
+        membership: Tracks the member lists. It must receive each event before the monitor.
+        copies: Tracks the stored copies. It must also receive each event before the monitor.
+        marks: The timeline marks. The monitor adds some, such as each property's first violation.
+        scenario: Defaults to the scenario in the `RunStarted` event. Logs of other programs have no
+            scenario and too little information, so they get no verdicts.
+        counts_along: Whether to record a change when only the number of checked cases grows, as the
+            dashboard needs. If False, the number is recorded at the end or by `record_counts`.
+        only: The name of the only property to check, or None to check all.
+        postpones: Whether to skip a property until the end while its `can_wait` returns True. Then
+            `changes` may lack intermediate verdicts, but not violations and recoveries from them.
     """
 
     def __init__(
@@ -187,16 +201,16 @@ class PropertyMonitor:
         self._context: PropertyContext | None = None
         self._properties: list[Property] = []
         self._receivers: dict[type[Any], Sequence[Property]] = {}  # by type of event
-        self._due: set[Property] = set()  # received an event in this tick
-        self._open: dict[Property, int] = {}  # until which tick
+        self._due: set[Property] = set()  # These have received an event in this tick.
+        self._open: dict[Property, int] = {}  # Each is checked again after this tick.
         self._last: dict[str, Verdict] = {}
         self._violated: set[str] = set()
         self._counts_along = counts_along
-        self._uncounted: dict[str, Verdict] = {}  # that hold as before, and are no change yet
-        self._activity: ActivityWatcher | None = None  # until users' code has acted
-        self._assumed: assumptions.AssumptionWatcher | None = None  # if the peers assume anything
-        self._were_empty = False  # `answers_are_empty` when the properties were last judged
-        self._power_cut = ""  # the sentence on the last one, if the peers could have told
+        self._uncounted: dict[str, Verdict] = {}  # Unrecorded verdicts with only a new count.
+        self._activity: ActivityWatcher | None = None  # Set until the user's code has acted.
+        self._assumed: assumptions.AssumptionWatcher | None = None  # None without assumptions.
+        self._were_empty = False  # The value of `answers_are_empty` at the last check.
+        self._power_cut = ""  # A sentence about the last power cut, if the peers could notice it.
         self._rejected: list[ActionRejected] = []
         self._now, self._last_tick, self._seed = 0, inf, 0
         self.handlers = dict.fromkeys(
@@ -212,7 +226,7 @@ class PropertyMonitor:
             self._begin(scenario)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Process `event`; `TickEnded` leads to new verdicts."""
+        """Pass `event` to the properties that subscribe to it, and check them when a tick ends."""
         kind = type(event)
         if self._activity and self._activity.shows_activity(event):
             assert self._context is not None
@@ -249,25 +263,29 @@ class PropertyMonitor:
                 self._begin(parse_scenario(event.scenario, event.name, rules=rules))
 
     def rule_of(self, name: str) -> str:
-        """Return what a property of this run requires, in a sentence."""
+        """Return a sentence that states what the property called `name` requires."""
         doc = next(one.__doc__ or "" for one in self._properties if one.name == name)
         return " ".join(doc.partition("\n\n")[0].split())
 
     def standing(self, name: str) -> PropertyStatus | None:
-        """Return the current status of a property; None if it has not been judged.
+        """Return the current status of a property, or None if it has not been checked yet.
 
-        An invariant that was never at stake does as well as a lesson can ask for.
+        An invariant whose inputs have never changed counts as "holds" here, because that is the
+        best result that a lesson can expect of it.
         """
         last = self._last.get(name)
         return None if last is None else "holds" if last.unchanged else last.standing
 
     def due_records(self) -> dict[str, DueRecord]:
-        """Return by name whether each liveness property of a user's node has been due so far."""
+        """Return, by property name, whether the run has reached the deadline for recovery so far.
+
+        Only the liveness properties of a user's node are included.
+        """
         records = {one.name: one.due_record(self._now) for one in self._properties}
         return {name: record for name, record in records.items() if record is not None}
 
     def record_counts(self) -> None:
-        """Add the changes that say how much has been checked by now, and those postponed."""
+        """Update `changes`: check the postponed properties and record the latest case counts."""
         if self._postponed:
             self._due, self._postponed = self._due | self._postponed, set()
             self._judge_due(self._now)
@@ -295,7 +313,7 @@ class PropertyMonitor:
         self._context = PropertyContext(scenario, self._membership, self._copies)
         properties = tuple(one for one in properties_of(scenario) if self._only in (None, one.name))
         self._properties = [kind(self._context) for kind in properties]
-        # The context and the watcher of assumptions need these, whichever properties are judged.
+        # The context and the assumption watcher need these events, even if no property does.
         self._receivers = dict.fromkeys((*DISTURBANCES, ActionApplied, NodeFailed), ())
         self._receivers |= {
             kind: [self._properties[index] for index in indexes]
@@ -304,7 +322,7 @@ class PropertyMonitor:
         self._open = dict.fromkeys(self._properties, -1)
 
     def _judge(self, now: int) -> None:
-        """Judge the properties whose verdict may be another one after this tick."""
+        """Check the properties whose verdict may have changed in tick `now`."""
         due = self._due
         for one, until in self._open.items():
             if until < now:
@@ -351,7 +369,7 @@ class PropertyMonitor:
             self._judge_due(now)
 
     def _can_wait(self, last: Verdict, verdict: Verdict) -> bool:
-        """Return whether a verdict only counts other cases than the last, and need be no change."""
+        """Return whether `verdict` only updates the count of `last`, and may be recorded later."""
         if not (last.checked and verdict.checked and last.standing == verdict.standing == "holds"):
             return False
         return (last.advice, last.unchanged) == (verdict.advice, verdict.unchanged) and (
@@ -361,7 +379,8 @@ class PropertyMonitor:
     def _record(self, tick: int, name: str, verdict: Verdict, cures: tuple[Cure, ...]) -> None:
         self._last[name] = verdict
         self._uncounted.pop(name, None)
-        # After a kill the peers would have run other code, so the lack of errors rests on it, too.
+        # After a plain kill, the peers would have run other code. So the power cut is also
+        # mentioned in the verdict that no handler has raised an exception.
         is_problem = verdict.standing != "holds" and verdict.kind not in ("unchecked", "outside")
         if self._power_cut and (is_problem or name == Code.name):
             verdict = verdict._replace(text=f"{verdict.text} {self._power_cut}")
@@ -377,7 +396,7 @@ class PropertyMonitor:
 
 
 def _with_count(verdict: Verdict, last: Verdict | None, cases: int | None) -> Verdict:
-    """Return `verdict` with the `cases` that there were when it was first given."""
+    """Return `verdict` with `checked` set to `cases`, or to the old count if it repeats `last`."""
     is_same = last is not None and verdict == last._replace(checked=None)
     return verdict._replace(checked=last.checked if last and is_same else cases)
 
@@ -399,12 +418,14 @@ def _violation_mark(tick: int, name: str, verdict: Verdict) -> Mark:
 
 
 class PropertySummary(msgspec.Struct, frozen=True):
-    """A property at the end of a run.
+    """The state of a property at the end of a run.
 
-    violated_at: tick of its first violation.
-    kept: whether it is not violated at the end.  Durability, consistency, accuracy and progress
-    stay violated once they are; the others may recover.
-    The other fields are those of `PropertyChange`.
+    The fields that are not listed here have the same meaning as in `PropertyChange`.
+
+    Attributes:
+        violated_at: The tick of the first violation, or None if there was none.
+        kept: Whether the property is not violated at the end. The store's durability, consistency,
+            accuracy and progress stay violated once they are. Its other properties may recover.
     """
 
     name: str
@@ -424,31 +445,37 @@ class PropertySummary(msgspec.Struct, frozen=True):
 
     @builtins.property
     def passed(self) -> bool | None:
-        """Whether it holds at the end; None if it is open, which `kept` takes for a success."""
+        """True if the property holds at the end, False if it is violated, None if it is open.
+
+        Unlike this property, `kept` is True for an open verdict.
+        """
         return None if self.standing == "open" else self.kept
 
     @builtins.property
     def status(self) -> str:
-        """Its standing in the words that people get."""
+        """The status as it is shown to users, such as "holds" or "not yet decided"."""
         if self.is_unchecked:
             return "never at stake" if self.unchanged else "not checked"
         return "not yet decided" if self.standing == "open" else self.standing
 
     @builtins.property
     def text_with_count(self) -> str:
-        """Its `text`, which says by itself how much was checked only if the property holds."""
+        """The verdict's `text`, plus the number of checked cases if the property does not hold.
+
+        If the property holds, `text` already includes that number.
+        """
         if self.standing == "holds" or not self.checked:
             return self.text
         return f"{self.text} {were_checked(self.checked, _UNITS.get(self.name, Property.unit))}"
 
-    @builtins.property  # here, `property` is the module of this package
+    @builtins.property  # In this package, `property` is the name of a module.
     def is_unchecked(self) -> bool:
-        """Whether it is open only because the run has not put it to the test."""
+        """Whether the verdict is open only because nothing in the run has tested the property."""
         return self.kind == "unchecked"
 
 
 def summarize_properties(changes: Sequence[PropertyChange]) -> list[PropertySummary]:
-    """Return a summary of each property from all changes of a run."""
+    """Return the final state of each property, given all verdict changes of a run in order."""
     last = {change.name: change for change in changes}
     first: dict[str, int] = {}
     for change in changes:
@@ -489,10 +516,13 @@ def judge_run(
     observers: Iterable[EventObserver] = (),
     drive: Callable[[Cluster, EventDispatcher], object] = play,
 ) -> list[PropertySummary]:
-    """Run `scenario` and return how its properties end; arguments as for `simulation.run.run`.
+    """Run `scenario` and return the final verdict on each of its properties.
 
-    Made for many runs: it keeps no history and writes no files.
-    drive: plays the cluster to its end; the failure search adds faults on the way.
+    This keeps no history and writes no files, so it is suitable for many runs.
+
+    Args:
+        drive: Advances the cluster to the end of the run. The failure search passes a function that
+            adds faults on the way. The other arguments are as for `simulation.run.run`.
     """
     monitor, needed = new_monitor(scenario)
     with deferred_gc(), closing(RunInputs.of(scenario, seed, actions).cluster()) as cluster:
@@ -502,15 +532,17 @@ def judge_run(
 
 
 def judge_events(scenario: Scenario, events: Iterable[AnyEvent]) -> list[PropertySummary]:
-    """Do as `judge_run` does, for a run that has been played, and faster.
+    """Return the final verdict on each property, given the recorded `events` of a run.
 
-    An open verdict may count the cases up to the end, and not up to the tick in which it arose.
+    This is faster than `judge_run`, because it postpones checks where it can. As a result, an open
+    verdict may count the cases up to the end of the run, instead of up to the tick in which it
+    arose.
     """
     return summarize_properties(monitor_events(scenario, events).changes)
 
 
 def monitor_events(scenario: Scenario, events: Iterable[AnyEvent]) -> PropertyMonitor:
-    """Return the monitor behind `judge_events`, after it has processed all `events`."""
+    """Pass all `events` of a run to a new monitor that postpones checks, and return the monitor."""
     monitor, needed = new_monitor(scenario, postpones=True)
     EventDispatcher(needed).dispatch(events)
     monitor.record_counts()

@@ -1,4 +1,4 @@
-"""Whether users' code does anything at all: what is true of idle peers proves nothing."""
+"""Detect whether a user's code does anything at all, since idle peers prove no property."""
 
 from ringscope.events import (
     AnyEvent,
@@ -12,16 +12,17 @@ from ringscope.scenario import Scenario
 
 
 class ActivityWatcher:
-    """Looks for the first thing that a peer does after its start."""
+    """Recognises the events which show that a peer has done something after its start."""
 
     events = (PeerStarted, NodeChanged, CopyStored, OperationEnded, TickEnded)
 
     def __init__(self, scenario: Scenario) -> None:
-        self._sends_all = scenario.membership == "NODE"  # else Ringscope's gossip is counted, too
+        # With other membership protocols, the message counts include Ringscope's own gossip.
+        self._sends_all = scenario.membership == "NODE"
         self._started: dict[int, int] = {}
 
     def shows_activity(self, event: AnyEvent) -> bool:
-        """Return whether `event` tells of a message, an answer, or a new variable or copy."""
+        """Return whether `event` shows a sent message, an answer, or a changed variable or copy."""
         match event:
             case PeerStarted():
                 self._started[event.peer] = event.tick

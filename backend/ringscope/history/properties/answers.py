@@ -1,4 +1,4 @@
-"""Consistency for a node with a workload: the answers that its clients get, by that workload."""
+"""The consistency property for a node with a workload, which defines the right answers."""
 
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
@@ -38,13 +38,14 @@ from ringscope.workloads.workload import Convergent, Operation, Workload
 
 
 class ObjectHistory:
-    """The operations on one object of a workload, and what is wrong with them.
+    """The operations on one object (key) of a workload, and the wrong answers among them.
 
-    mistakes: by the number of the operation, in order of time.
-    unchecked: the tick from which on answers are not checked; None: all are.
-    checked_by: the tick of each answer that counts as checked; see `Checker.checked`.
-    error: the mistake in the workload's own code that ended the check, if one did.
-    overlap: the operations that made the check too hard, if it was.
+    Attributes:
+        mistakes: The wrong answers by operation number, in order of time.
+        unchecked: The tick in which checking stopped, or None if all answers are checked.
+        checked_by: The tick of each answer that `Checker.checked` counts.
+        error: The message of the error in the workload's own code that stopped the check, if any.
+        overlap: The concurrent operations that made the check too expensive, if it was.
     """
 
     def __init__(self, workload: DeclaredWorkload) -> None:
@@ -75,25 +76,31 @@ class ObjectHistory:
 
     @property
     def has_shown_write(self) -> bool:
-        """See `Checker.has_shown_write`."""
+        """Whether a correct answer has reflected something that a client wrote."""
         return self._checker is not None and self._checker.has_shown_write
 
     @property
     def has_missed_write(self) -> bool:
-        """Whether an answer was wrong; see also `Checker.has_missed_write`."""
+        """Whether an answer was wrong, or a read after a write showed no written data."""
         return bool(self.mistakes or (self._checker and self._checker.has_missed_write))
 
     def order(self) -> Sequence[int]:
-        """Return the numbers of operations in an order that explains all right answers, if any."""
+        """Return operation numbers in a sequential order that explains all correct answers.
+
+        The result is empty unless the workload is checked for linearizability.
+        """
         return self._checker.order() if self._checker else ()
 
     def describe(self, number: int) -> str:
-        """Return the wrong answer of an operation, and why it is wrong."""
+        """Return a text that states the wrong answer to operation `number` and why it is wrong."""
         result = describe_result(self.operations[number], self._workload)
         return f"{capitalize(result)}. {self.mistakes[number].objection}"
 
     def answers(self, calls: Mapping[int, Call]) -> KeyAnswers:
-        """Return the mistakes as those of the store are told; `calls`: the same operations."""
+        """Return the mistakes in the format that is used for the built-in store.
+
+        `calls` must contain this object's operations as `Call` objects, by operation number.
+        """
         wrong = {
             number: WrongAnswer(calls[number], [calls[one.number] for one in others], reason)
             for number, (reason, others, _) in self.mistakes.items()
@@ -120,9 +127,14 @@ def _new_checker(workload: DeclaredWorkload) -> Checker:
 
 
 class AnswerTracker:
-    """Checks the answers in a run of a node with a workload; `objects` has them by key.
+    """Checks the answers that clients get from a node with a workload.
 
-    disturbances: must receive each event first; by default the tracker keeps its own.
+    Args:
+        disturbances: A shared record of faults, which must receive each event before this tracker.
+            By default the tracker keeps its own record.
+
+    Attributes:
+        objects: The history of each key.
     """
 
     events: tuple[type[Any], ...] = (OperationStarted, OperationEnded, *DISTURBANCES)
@@ -141,7 +153,7 @@ class AnswerTracker:
         )
 
     def on_event(self, event: AnyEvent) -> None:
-        """Process `event`."""
+        """Record the start or end of an operation, a fault, or a change of peers."""
         if isinstance(event, OperationStarted):
             if event.key not in self.objects:
                 self.objects[event.key] = ObjectHistory(self.workload)
@@ -154,9 +166,12 @@ class AnswerTracker:
             self._on_disturbance(event)
 
     def verdict_on(self, checked: int, is_current: bool = True) -> Verdict:
-        """Return the verdict on answers that were all right, and of which so many were checked.
+        """Return the verdict for the case that no answer was wrong: "holds" or unchecked.
 
-        is_current: it is about now, so it can name the faults that are in force.
+        Args:
+            checked: How many answers count as checked.
+            is_current: Whether the verdict is about the current tick, and so may name active
+                faults.
         """
         workload = self.workload
         if workload.judge_cure:
@@ -210,7 +225,7 @@ class WorkloadConsistency(Property):
         workload = self._answers.workload
         others = join_words(kind for kind in workload.operations if kind not in workload.handled)
         self._untried = f" The node has no handler for {others}." if others else ""
-        self._problem: Verdict | None = None  # a violation, or that a check has ended
+        self._problem: Verdict | None = None  # A violation, or the reason why a check stopped.
         self._checked = 0
 
     def cases(self, now: int) -> int:
@@ -243,12 +258,12 @@ class WorkloadConsistency(Property):
         return verdict._replace(text=verdict.text + self._untried)
 
 
-# It takes the place of the store's, so scripts, the search and the page know it by that name.
+# It replaces the store's property, so scripts, the search and the dashboard use the same name.
 WorkloadConsistency.name = "consistency"
 
 
 def object_verdict(history: ObjectHistory, key: str) -> Verdict:
-    """Return the verdict on an object that has a mistake, or whose check has ended."""
+    """Return the verdict on an object that has a wrong answer, or whose check had to stop."""
     if history.mistakes:
         one = history.operations[next(iter(history.mistakes))]
         text = history.describe(one.number)

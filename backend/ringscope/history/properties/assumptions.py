@@ -1,25 +1,28 @@
-"""A run outside the assumptions of its node says so, and blames the node for nothing after that."""
+"""Report when a run breaks the assumptions that a user's node declares about faults.
+
+The node is not blamed for a violation that begins after that.
+"""
 
 from ringscope.history.breaches import BreachTracker
 from ringscope.history.properties.property import Verdict
 from ringscope.phrasing import join_words
 from ringscope.scenario import Scenario
 
-#: The name under which such a run has a verdict of its own.
+#: The name of the extra verdict that a run gets if it breaks an assumption.
 NAME = "assumptions"
 RULE = "The run stays within what the node assumes."
 
 
 class AssumptionWatcher(BreachTracker):
-    """Follows a run of `scenario`, and words the verdicts once it is outside."""
+    """Detects when a run breaks the node's declared assumptions, and adjusts the verdicts."""
 
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(scenario.assumptions, scenario.peers)
         self._name, self._allowed = scenario.capabilities.name, scenario.allow
-        self._told = 0  # the number of breaches in the last verdict
+        self._told = 0  # The number of breaches that the last verdict reported.
 
     def new_verdict(self) -> Verdict | None:
-        """Return the verdict on the run itself, if it has left a further assumption."""
+        """Return a verdict that lists the broken assumptions, or None if no new one was broken."""
         if self._told == len(self.breaches):
             return None
         self._told = len(self.breaches)
@@ -32,9 +35,10 @@ class AssumptionWatcher(BreachTracker):
         return Verdict("open", text, kind="outside")
 
     def respecting(self, verdict: Verdict, last: Verdict | None) -> Verdict:
-        """Return the `verdict` of a property, but left open if it is a violation after a breach.
+        """Return `verdict`, but as "open" if it is a new violation and an assumption was broken.
 
-        last: the verdict before it; what was violated within the assumptions stays so.
+        `last` is the property's previous verdict. A violation that began while the assumptions
+        still held remains a violation, and so does an error in the workload's own code.
         """
         is_new = verdict.standing == "violated" and not (last and last.standing == "violated")
         if not (is_new and self.breaches) or verdict.kind == "workload-error":

@@ -1,9 +1,10 @@
-"""Calm: when users' nodes have to recover, whatever their protocol.
+"""Decide by when a user's nodes must have recovered, without knowing their protocol.
 
-No protocol is live under every fault, so liveness is due only in a calm period: no fault is in
-force, its late messages have arrived, and no more peers are down than the node `tolerates`.
+No protocol makes progress under every fault, so liveness is only required in a *fault-free period*
+(`calm` in names): no fault is active, delayed messages have arrived, and no more peers are down
+than the node `tolerates`. A property is *due* once that period has lasted for `recovery_ticks`.
 
-For a verdict on all liveness properties, a run has to end like this:
+To get a verdict on all liveness properties, a run has to end like this:
 
 1. Every fault ends, and every peer that is down starts again.
 2. Nothing happens, not even an operation, for `recovery_ticks` + 1 ticks.
@@ -27,25 +28,28 @@ from ringscope.history.properties.property import (
 )
 from ringscope.scenario import Scenario
 
-#: Enough for a few elections, or for gossip to reach a thousand peers.
+#: The default recovery time. It allows a few elections, or gossip to reach a thousand peers.
 USUAL_RECOVERY_TICKS = 50
 
 
 def recovery_ticks(scenario: Scenario) -> int:
-    """Return how long the nodes of `scenario` may take to recover in a calm period."""
+    """Return how many ticks the nodes of `scenario` may take to recover once faults are over."""
     offered = scenario.capabilities
     if offered.recovery.ticks is not None:
         return offered.recovery.ticks
-    if offered.has_member_lists:  # these have to be right first
+    if offered.has_member_lists:  # The member lists have to recover first.
         return max(USUAL_RECOVERY_TICKS, recovery_limits(scenario).copies)
     return USUAL_RECOVERY_TICKS
 
 
 def find_calm_start(run: Disturbances) -> int:
-    """Return the tick in which the last disturbance was over, and its late messages had arrived."""
+    """Return the tick by which past faults and peer changes were over, including their delays.
+
+    Faults that are still active count only with the tick in which they took effect.
+    """
     ticks = [int(one.cleared) for one in run.obstacles if one.incident.ended is not None]
     if run.scenario.capabilities.recovery.is_strict:
-        # Once a brief relapse is a violation, a late duplicate has to count as a fault, too.
+        # In strict mode even a brief relapse is a violation, so a late duplicate counts as a fault.
         struck = (one for one in run.incidents.faults if one.action not in run.unstruck)
         ticks.append(last_duplicate_arrival(struck))
     return max([run.last_disturbance, *ticks])
@@ -54,15 +58,20 @@ def find_calm_start(run: Disturbances) -> int:
 class CalmProperty(Property):
     """A property that is due in calm periods; a subclass has to receive `DISTURBANCES`.
 
-    patience: see `recovery_ticks`.
+    In other words, it must hold only after the run has been fault-free for the recovery time. A
+    subclass must include the events about faults and peers (`DISTURBANCES`) in its `events`.
+
+    Attributes:
+        patience: The recovery time in ticks.
     """
 
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
         self.patience = recovery_ticks(context.scenario)
         self.recovery = context.scenario.capabilities.recovery
-        self._unrest: str | None = None  # None: to be found out
-        self._calm_since: int | None = None  # likewise
+        # This and the next value are caches. None means that the value has to be computed again.
+        self._unrest: str | None = None
+        self._calm_since: int | None = None
         self._was_due = self._was_due_with_peer_down = False
 
     def on_event(self, event: AnyEvent) -> None:
@@ -70,7 +79,7 @@ class CalmProperty(Property):
             self._unrest = self._calm_since = None
 
     def unrest(self) -> str:
-        """Return a sentence about why this is no calm period; empty if it is one."""
+        """Return a sentence that says why the run is not fault-free now, or "" if it is."""
         if self._unrest is None:
             self._unrest = self._find_unrest()
         return self._unrest
@@ -87,20 +96,21 @@ class CalmProperty(Property):
         return f"That is not due while {down}." if down else ""
 
     def calm_since(self) -> int:
-        """Return the tick in which the last disturbance was over."""
+        """Return the tick by which past faults and peer changes were over, including delays."""
         if self._calm_since is None:
             self._calm_since = find_calm_start(self.context)
         return self._calm_since
 
     def due_from(self, since: int = 0) -> float:
-        """Return the first tick after the time to recover, which runs from tick `since` or later.
+        """Return the first tick in which the property must hold, or infinity if not fault-free now.
 
-        The result is infinite outside a calm period.
+        The recovery time starts in tick `since` or when the last fault was over, whichever is
+        later.
         """
         return inf if self.unrest() else max(since, self.calm_since()) + self.patience
 
     def mark_due(self, has_peer_down: bool) -> None:
-        """Record for `due_record` that the property has been due."""
+        """Record that the recovery deadline was reached, and whether a peer was down then."""
         self._was_due = True
         self._was_due_with_peer_down |= has_peer_down
 
@@ -108,7 +118,11 @@ class CalmProperty(Property):
         return DueRecord(self._was_due, self._was_due_with_peer_down)
 
     def verdict_on(self, now: int, problem: Verdict, since: int) -> Verdict:
-        """Return the verdict on an open `problem` whose time runs from tick `since`, if calm."""
+        """Return `problem` as an open verdict, or as a violation if its deadline has passed.
+
+        The recovery time starts in tick `since` at the earliest. There is no deadline while the run
+        is not fault-free. This also updates `open_until`.
+        """
         if unrest := self.unrest():
             self.open_until = self.context.scenario.ticks
             return problem._replace(text=f"{problem.text} {unrest}")
@@ -119,13 +133,14 @@ class CalmProperty(Property):
 class QuietProperty(CalmProperty):
     """A `CalmProperty` whose time to recover also starts again when clients are active.
 
-    A subclass calls `restart_time` for each operation that counts.
+    So it must hold only after a period without faults and without client operations. A subclass
+    calls `restart_time` for each operation that should restart the recovery time.
     """
 
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
         self.last_operation = 0
-        # The context processes an event before we do, so we remember the period that it ends.
+        # The context processes an event before we do, so we keep the state from before the event.
         self._due_from, self._has_peer_down = inf, False
 
     def on_event(self, event: AnyEvent) -> None:
@@ -134,12 +149,12 @@ class QuietProperty(CalmProperty):
             self._begin_period(event.tick)
 
     def restart_time(self, now: int) -> None:
-        """Start the time to recover again, because of an operation in tick `now`."""
+        """Restart the recovery time because of a client operation in tick `now`."""
         self.last_operation = now
         self._begin_period(now)
 
     def is_due(self, now: int) -> bool:
-        """Return whether the time to recover is over in tick `now`."""
+        """Return whether the recovery time is over in tick `now`, so the property must hold."""
         return now >= self._due_from
 
     def due_record(self, now: int) -> DueRecord:

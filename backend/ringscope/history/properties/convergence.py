@@ -1,4 +1,4 @@
-"""The property convergence for users' nodes: their copies become equal."""
+"""The convergence property for users' nodes: all copies of a key eventually become equal."""
 
 from ast import literal_eval
 from collections import defaultdict
@@ -31,11 +31,12 @@ from ringscope.phrasing import join_words, peer_set, verb, were_checked
 class Convergence(QuietProperty):
     """When faults and writes have been over for long enough, all copies of a key are equal.
 
-    On a ring, the replica set has to hold the key.  Otherwise no one can know where it belongs: it
-    is missed only at a peer that had it once, or that has answered a client about it by itself.
+    If the node uses the ring, the key's replica set has to hold the key. Otherwise it is unknown
+    where the key belongs. A copy then counts as missing only at a peer that once had the key, or
+    that answered a client about it within one tick, and so without help from other peers.
 
-    With `Recovery.is_strict`, the copies also have to stay equal.  A node may write or delete a key
-    without a client, so a value that the key has never had counts as a write.
+    With `Recovery.is_strict`, the copies also have to stay equal. A node may write or delete a key
+    without a client request, so a value that the key has never had before counts as a write.
     """
 
     events = (
@@ -49,11 +50,12 @@ class Convergence(QuietProperty):
         self._values: dict[str, dict[int, str]] = defaultdict(dict)  # by key and running peer
         self._serving: dict[str, set[int]] = defaultdict(set)  # by key
         self._pending: dict[int, OperationStarted] = {}  # by transaction
-        self._changed: dict[str, None] = {}  # keys, in this tick
-        self._differing: dict[str, int] = {}  # by key, since when, or since its last write
-        self._stored: dict[str, int] = {}  # by key, when a copy last changed
-        self._partial: dict[str, None] = {}  # keys with equal copies, but not at all peers
-        self._equal: set[str] = set()  # keys with two copies or more, all equal
+        self._changed: dict[str, None] = {}  # The keys that changed in this tick.
+        # By key, the tick since which its copies differ. A write to the key restarts this time.
+        self._differing: dict[str, int] = {}
+        self._stored: dict[str, int] = {}  # By key, the tick in which a copy last changed.
+        self._partial: dict[str, None] = {}  # The keys that only some of the peers have.
+        self._equal: set[str] = set()  # The keys with two or more copies that are all equal.
         self._violation: Verdict | None = None
         self._is_final = False  # The violation stays, even if the copies become equal.
         self._changes = KeyChanges()
@@ -100,7 +102,7 @@ class Convergence(QuietProperty):
         if self._differing:
             key = min(self._differing, key=self._differing.__getitem__)
             since = self._differing[key]
-            # The values change in most ticks of a recovery, and the verdict should not.
+            # The text omits the values, or the verdict would change in most ticks of a recovery.
             problem = Verdict("open", f"The copies of key {key} differ.", key, "copies-differ")
             verdict = self.verdict_on(now, problem, since)
             if verdict.standing == "violated":
@@ -123,7 +125,7 @@ class Convergence(QuietProperty):
         return len(self._equal) + len(self._differing)
 
     def _check_relapse(self, now: int, key: str) -> None:
-        """Record a violation if the copies of `key` have begun to differ for no reason."""
+        """In strict mode, record a violation if equal copies began to differ after the deadline."""
         since = max(self._changes.last_change(key), self.calm_since())
         if self.recovery.is_strict and not self._is_final and now >= self.due_from(since):
             text = f"{self._describe(key)} {describe_relapse(now, since)}"
@@ -153,7 +155,7 @@ class Convergence(QuietProperty):
             self._partial.pop(key, None)
 
     def _copies(self, key: str) -> list[tuple[str | None, list[int]]]:
-        """Return each value of `key` (None: it is missing) with the peers that count for it."""
+        """Group the peers that should have `key` by their value (None for a missing copy)."""
         held, peers = (
             self._values.get(key, {}),
             self._serving[key].intersection(self.context.presence.up),
@@ -179,7 +181,7 @@ class Convergence(QuietProperty):
 
 
 def _are_equal(one: str | None, other: str | None) -> bool:
-    """Return whether two texts describe equal values; the order of a dict does not count."""
+    """Return whether two `repr` strings describe equal values, ignoring the order of dict items."""
     if one == other or one is None or other is None:
         return one == other
     return "{" in one and len(one) == len(other) and _parsed(one) == _parsed(other)

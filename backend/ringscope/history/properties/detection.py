@@ -1,4 +1,4 @@
-"""The bounds that the author of a failure detector has stated for it."""
+"""The detection property: a user's failure detector meets the time bounds that it declares."""
 
 from dataclasses import dataclass, field
 
@@ -16,7 +16,12 @@ from ringscope.phrasing import seconds_of, were_checked
 
 @dataclass
 class _Crash:
-    """observers: the members that have run since; removals: after how many ticks each one came."""
+    """A crash that the other peers have to detect.
+
+    Attributes:
+        observers: The peers that were live members at the crash and have not restarted since.
+        removals: For each removal from a member list, how many ticks after the crash it happened.
+    """
 
     peer: int
     tick: int
@@ -27,8 +32,8 @@ class _Crash:
 class Detection(Property):
     """A crashed peer is gone from one list, and from all, within the stated times.
 
-    A missed bound stays a violation, although the lists may become right later.  A peer that is
-    back before a bound is not subject to it.
+    A missed bound remains a violation, even if the lists become correct later. A bound does not
+    apply to a peer that restarts before it.
     """
 
     events = (MembersJoined, MembersRemoved, *DISTURBANCES)
@@ -37,7 +42,7 @@ class Detection(Property):
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
         self._first, self._all = context.scenario.capabilities.detects_within or (0, 0)
-        self._pending: dict[int, _Crash] = {}  # by peer, until the second bound
+        self._pending: dict[int, _Crash] = {}  # By peer, until the bound for all lists has passed.
         self._detected: list[_Crash] = []
         self._violation: Verdict | None = None
 
@@ -80,7 +85,7 @@ class Detection(Property):
         return crash.tick + (self._all if crash.removals else self._first)
 
     def _listing(self, crash: _Crash) -> list[int]:
-        """Return the observers that are still live members, and list the crashed peer."""
+        """Return the observers that are still live members and still list the crashed peer."""
         lists = self.context.membership
         listing = (lists.listed[:, crash.peer - 1] & lists.live_members()).nonzero()[0] + 1
         return [one for one in listing.tolist() if one in crash.observers]

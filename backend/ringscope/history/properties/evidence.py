@@ -1,4 +1,4 @@
-"""What a run has to have checked to count as a success."""
+"""Decide whether a run has checked enough to count as a success."""
 
 from collections.abc import Sequence
 
@@ -12,14 +12,19 @@ from ringscope.scenario import Scenario
 def lacking_evidence(
     scenario: Scenario, properties: Sequence[PropertySummary]
 ) -> list[PropertySummary]:
-    """Return the properties that a run has not put to the test, and cannot pass without.
+    """Return the properties that the run must test in order to pass, but has left unchecked.
 
-    A run without keys says nothing about durability, and may pass by its member lists.  But not to
-    raise an exception is too little, and an author's claims must be checked.  So must some answers
-    if clients ask, unless they only write and their copies were checked.
+    Not every property is needed. For example, a run without keys cannot test durability, and may
+    pass on its member lists alone. The rules are:
 
-    An invariant that was never at stake may say that something never happens, and sound code can do
-    no better.  So the run's headline names it, but it is not lacking.
+    - If nothing holds except that the code raised no exception, all unchecked properties are
+      needed.
+    - The user's invariants and liveness conditions are needed.
+    - Consistency is needed if there are client operations, unless all are writes and `replicas`
+      holds.
+
+    An invariant whose inputs never changed is not returned, although the run's headline names it.
+    It may state that something never happens, and then correct code cannot exercise it.
     """
     holding = {one.name for one in properties if one.standing == "holds" or one.unchanged}
     unchecked = [one for one in properties if one.is_unchecked]

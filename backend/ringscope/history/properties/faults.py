@@ -1,6 +1,6 @@
-"""Faults that never struck, and operations that never began.
+"""Report the faults that never took effect and the operations that never began.
 
-A run with one has not tested what its author thinks.
+A run with such a line has not tested what the scenario's author intended.
 """
 
 from collections import defaultdict
@@ -18,17 +18,17 @@ from ringscope.history.properties.property import Disturbances, Verdict, uncheck
 from ringscope.phrasing import join_words, pluralize
 from ringscope.scenario.course_driver import course_timeline
 
-#: The name of the verdict.  It is no property: only a run with such a fault has it, at its end.
+#: The name of the verdict. It is not a property: it is only added at the end of an affected run.
 NAME = "faults"
 RULE = "Each fault and operation of the run takes effect."
-#: The most lines that are quoted for one reason, and the most reasons.
+#: The maximum number of reasons in the verdict, and of scenario lines quoted for each reason.
 _NAMED = 6
 
 
 def judge_faults(
     run: Disturbances, rejected: Sequence[ActionRejected], seed: int
 ) -> Verdict | None:
-    """Return the verdict that names the faults which have had no effect; None: all have had one."""
+    """Return a verdict that lists the faults and operations without effect, if there are any."""
     by_reason: dict[str, list[Action]] = defaultdict(list)
     for fault, reason in _misses(run, rejected, seed):
         by_reason[reason].append(fault)
@@ -48,7 +48,7 @@ def _name(actions: Sequence[Action]) -> str:
 def _misses(
     run: Disturbances, rejected: Sequence[ActionRejected], seed: int
 ) -> Iterator[tuple[Action, str]]:
-    """Yield each fault without an effect, and a sentence about why it had none."""
+    """Yield each fault or operation that had no effect, with a sentence that gives the reason."""
     for fault in run.unstruck:
         if isinstance(fault, MessageFault):
             yield fault, "It met no such message; check tick, kind and direction."
@@ -74,17 +74,18 @@ def _misses(
     yield from _idle_lines(run, written)
     lines = {*scenario.timeline} if rejected else ()
     for refusal in rejected:
-        # The scenario has a note on an operation without a handler.
+        # Operations without a handler are skipped, because the scenario has a note about them.
         line, handles = refusal.action, scenario.capabilities.handles
         if isinstance(line, ClientOperation) and line in lines and handles(line.kind):
             yield line, refusal.reason
 
 
 def _idle_lines(run: Disturbances, written: Sequence[Action]) -> Iterator[tuple[Action, str]]:
-    """Yield the lines that can only end other faults, and have ended none."""
+    """Yield each `HEAL` that ended no fault and each fault with probability 0, with the reason."""
     faults = run.incidents.faults
     cut_short = {one.ended for one in faults if one.fault and one.ended != one.fault.end_tick}
-    has_churn = any(isinstance(one.fault, Churn) for one in faults)  # HEAL cancels its restart
+    # A HEAL may cancel a restart that CHURN has planned, which also counts as an effect.
+    has_churn = any(isinstance(one.fault, Churn) for one in faults)
     for action in (one for one in written if one.tick not in cut_short):
         if isinstance(action, Heal | HealOnly) and not has_churn:
             yield action, "No fault that it ends was in force; a crashed peer needs RESTART."

@@ -1,4 +1,4 @@
-"""Histories of keys: whether the operations on each are linearizable, and what disturbed them."""
+"""Report for each key whether its operations are linearizable, and which faults were active."""
 
 from bisect import bisect_left
 from collections.abc import Callable, Mapping, Sequence
@@ -20,10 +20,10 @@ from ringscope.history.properties.store import consistent
 from ringscope.history.properties.wrong_answers import check_answers
 from ringscope.scenario import Scenario
 
-#: Limits of an answer.
+#: The maximum numbers of keys and of disturbances in a `KeyHistories` result.
 KEYS_LISTED = 50
 DISTURBANCES_LISTED = 200
-#: Of a key with more operations only the first wrong answer is found: each takes another check.
+#: For a key with more operations, only the first wrong answer is found, since each needs a check.
 _FULLY_CHECKED = 100
 
 
@@ -31,13 +31,15 @@ _FULLY_CHECKED = 100
 
 
 class Disturbance(msgspec.Struct, frozen=True, gc=False):
-    """A fault, or a peer that was down, leaving or joining, in ticks `since` to `until` - 1.
+    """A period in which a fault was active, or a peer was down, leaving or joining.
 
-    until: null while it lasts.
-    says: a clause about it.
-    title: a shorter one.
-    does: kind of its effect, which decides how it is drawn.
-    peer: the only peer that it affects; null if it affects messages.
+    Attributes:
+        title: A short label, such as "peer 3 is down".
+        says: A longer description, as a clause.
+        does: The kind of effect, which decides how the period is drawn.
+        peer: The only affected peer, or null if the disturbance affects messages.
+        since: The first tick of the period.
+        until: The tick after the last one, or null while the period lasts.
     """
 
     title: str
@@ -48,8 +50,8 @@ class Disturbance(msgspec.Struct, frozen=True, gc=False):
     until: int | None = None
 
 
-#: Kind of the effect of a peer's incident, and a verb.  Peers that start with the run, and those
-#: that have left, are no disturbance.
+#: The effect and the verb for each kind of peer incident. A peer that starts with the run, or that
+#: has left, is not a disturbance.
 _DISTURBING: Mapping[IncidentKind, tuple[FaultImpact, str]] = {
     "crashed": ("crashes", "is down"),
     "leaving": ("leaves", "leaves"),
@@ -59,7 +61,7 @@ _DISTURBING: Mapping[IncidentKind, tuple[FaultImpact, str]] = {
 
 
 def disturbances(incidents: IncidentTracker, tick: int) -> list[Disturbance]:
-    """Return the last `DISTURBANCES_LISTED` disturbances as they were known before `tick`."""
+    """Return the latest faults and peer changes before `tick`, at most `DISTURBANCES_LISTED`."""
     known = [i for i in incidents.until(tick - 1) if i.fault or i.kind in _DISTURBING]
     return [_disturbance(one, tick) for one in known[-DISTURBANCES_LISTED:]]
 
@@ -82,15 +84,17 @@ def _disturbance(incident: Incident, tick: int) -> Disturbance:
 
 
 class KeyVerdict(msgspec.Struct, frozen=True, gc=False):
-    """Whether the operations on `key` are linearizable.
+    """The verdict on whether the operations on one key are linearizable.
 
-    operations: their number.
-    standing: `open` if that is too hard to compute, or if no answer could be `checked`.
-    since: tick of the first result that no order explains.
-    misplaced: transactions whose results contradict each other; the last one does not fit `order`.
-    order: transactions in an order that explains all results, or as many as possible.
-    wrong: transactions with a wrong answer; at most 25, of over 100 operations only the first.
-    checked: if it holds, the answers that this rests on; 0: none; null for any other verdict.
+    Attributes:
+        operations: The number of operations.
+        standing: The status. It is "open" if the check is too expensive, or no answer was checked.
+        since: The tick of the first result that no order explains, or in which checking stopped.
+        misplaced: The transactions that contradict each other. The last one does not fit `order`.
+        order: Transactions in a sequential order that explains all results, or as many as possible.
+        wrong: The transactions with a wrong answer, at most 25. For a key of the built-in store
+            with more than 100 operations, only the first is listed.
+        checked: The number of checked answers, or null after a wrong answer or a stopped check.
     """
 
     key: str
@@ -105,11 +109,13 @@ class KeyVerdict(msgspec.Struct, frozen=True, gc=False):
 
 
 class KeyHistories(msgspec.Struct, frozen=True):
-    """The histories of keys as they were known before `tick`.
+    """The verdicts on the keys of a run, based on the events before `tick`.
 
-    keys: the requested key; then those with a contradiction, oldest first; then those with the most
-    operations. `more_keys` is the number of others.
-    disturbances: the last 200 in order of time.
+    Attributes:
+        keys: First the requested key, then the keys with a contradiction (oldest first), then the
+            keys with the most operations.
+        more_keys: The number of keys that are not listed.
+        disturbances: The last 200 faults and peer changes, in order of time.
     """
 
     tick: int
@@ -119,14 +125,17 @@ class KeyHistories(msgspec.Struct, frozen=True):
 
 
 class KeyHistoryBuilder:
-    """Builds the histories of the keys of a run; the workload of `scenario`, if any, judges."""
+    """Collects the operations on each key of a run, and checks them on request.
+
+    If `scenario` has a workload, that defines the right answers. Otherwise the store's model does.
+    """
 
     def __init__(self, scenario: Scenario | None = None) -> None:
         self._answers = AnswerTracker(scenario) if scenario and scenario.workload else None
         self._incidents = IncidentTracker()
         self._calls: dict[str, dict[int, Call]] = {}  # by key and transaction
-        self._changed: dict[str, int] = {}  # tick of the last event about each key
-        self._verdicts: dict[str, KeyVerdict] = {}  # on all operations so far
+        self._changed: dict[str, int] = {}  # The tick of the last event about each key.
+        self._verdicts: dict[str, KeyVerdict] = {}  # A cache, valid until the key's next event.
         self.handlers: dict[type[Any], Callable[[Any], None]] = {
             **self._incidents.handlers,
             OperationStarted: self._operation_started,
@@ -141,7 +150,7 @@ class KeyHistoryBuilder:
         self._answers.on_event(event)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Process `event`."""
+        """Record `event` if it is about an operation, a fault or a change of peers."""
         if handler := self.handlers.get(type(event)):
             handler(event)
 
@@ -165,11 +174,12 @@ class KeyHistoryBuilder:
         most: int = KEYS_LISTED,
         yield_now: Callable[[], object] = lambda: None,
     ) -> KeyHistories:
-        """Return the histories before `tick`.
+        """Return the verdicts on the keys, based on the events before `tick`.
 
-        key: listed first; None: no key is preferred.
-        most: number of keys listed.
-        yield_now: called after each key, since thousands of them take long.
+        Args:
+            key: The key to list first, if any.
+            most: The maximum number of keys to list.
+            yield_now: Called after each key, so that other work can run during a long check.
         """
         verdicts = []
         for name in list(self._answers.objects if self._answers else self._calls):
@@ -181,7 +191,7 @@ class KeyHistoryBuilder:
         return KeyHistories(tick, verdicts[:most], more, disturbances(self._incidents, tick))
 
     def _verdict(self, key: str, tick: int) -> KeyVerdict | None:
-        """Return the verdict on a key before `tick`; None if it had no operations."""
+        """Return the verdict on `key` before `tick`, or None if it had no operations by then."""
         if self._answers:
             return _workload_verdict(self._answers, key, tick)
         calls = self._calls[key].values()
@@ -237,6 +247,6 @@ def _verdict(key: str, calls: Sequence[Call]) -> KeyVerdict:
 
 
 def _count_checked(calls: Sequence[Call]) -> int:
-    """Return how many answers came after the first confirmed write, as `Consistency` counts."""
+    """Return the number of answers after the first successful write."""
     answered = sorted((call for call in calls if call.answered), key=lambda call: call.ended or 0)
     return len([*dropwhile(lambda call: call.observes, answered)][1:])

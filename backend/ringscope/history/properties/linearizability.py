@@ -1,9 +1,10 @@
-"""Linearizability: whether a single copy of a key could have given all results, one by one.
+"""Check that the built-in store is linearizable, and explain a violation in words.
 
-Checked is what clients see: the operations, when they started and ended, and their results.  Rings,
-versions and copies are not used, so that a mistake of the store cannot hide in the check.
-The model is `workloads.Store`, and the checker is that of all workloads, `Linearizable`.  This
-module passes the store's calls to it, and puts a contradiction into words.
+The operations on a key are linearizable if a single copy, executing them one at a time, could have
+given all their results. The check uses only what clients see: operations, start and end ticks, and
+results. It ignores rings, versions and copies, so that a bug in the store cannot affect it.
+
+The search itself is done by `workloads.linearizable`, with `workloads.Store` as the model.
 """
 
 from collections.abc import Iterable, Sequence
@@ -22,9 +23,12 @@ from ringscope.workloads.workload import Operation
 
 
 class Contradiction(NamedTuple):
-    """Calls that no order explains, the wrong one last, and a sentence about them.
+    """A set of calls whose results no sequential order can explain.
 
-    reason: if the model has worded it, why the last call is wrong.
+    Attributes:
+        calls: The calls, with the wrong one last.
+        text: A sentence that describes the contradiction.
+        reason: Why the last call is wrong, if the general checker has provided the explanation.
     """
 
     calls: tuple[Call, ...]
@@ -33,14 +37,15 @@ class Contradiction(NamedTuple):
 
 
 class LinearizabilityResult(msgspec.Struct, frozen=True):
-    """The calls on a key, and whether they are linearizable.
+    """The result of checking the calls on one key for linearizability.
 
-    order: transactions in an order that explains all results, or as many as possible.
-    misplaced: transactions that contradict each other; empty if there is no contradiction.
-    text: the verdict in a sentence.
-    since: tick of the result that caused the contradiction; if nothing is misplaced, of the one
-    that was too hard to check; None: linearizable.
-    reason: as in `Contradiction`.
+    Attributes:
+        order: Transactions in a sequential order that explains all results, or as many as possible.
+        misplaced: The transactions that contradict each other, or empty if none do.
+        text: The verdict in a sentence.
+        since: The tick of the result that caused the contradiction, or that was too expensive to
+            check if `misplaced` is empty. None if the calls are linearizable.
+        reason: Why the last misplaced call is wrong, if the general checker has explained that.
     """
 
     key: str
@@ -59,10 +64,10 @@ _LINEARIZABLE = "A single copy could have given all these results, one operation
 
 
 class LinearizabilityMonitor:
-    """Checks the calls on one key while they happen, each result in its tick.
+    """Checks the calls on one key for linearizability incrementally, as they start and end.
 
     Attributes:
-        tick: After `contradiction` has found one or has given up, the tick of that result.
+        tick: The tick of the result at which `contradiction` found a contradiction or gave up.
     """
 
     def __init__(self) -> None:
@@ -70,14 +75,15 @@ class LinearizabilityMonitor:
         self._calls: dict[int, Call] = {}
         self._new: list[tuple[int, bool, int]] = []  # tick, whether it is an end, transaction
         self._is_plain = True
-        # For most keys, each result simply follows the one before. They need no checker.
+        # For most keys, the order in which the calls end explains all results, so no search is
+        # needed.
         self._value: State = None
         self._sequence: list[int] = []
         self._checker: Linearizable | None = None
         self._operations: dict[int, Operation] = {}
 
     def add_call(self, call: Call) -> None:
-        """Add a call when it starts, or when it has ended, or both."""
+        """Add a call that has started or ended. A call may be added at its start and at its end."""
         if call.transaction not in self._calls:
             self._is_plain &= call.rule.is_plain
             self._new.append((call.started, False, call.transaction))
@@ -112,7 +118,7 @@ class LinearizabilityMonitor:
         return Contradiction((*others, self._calls[number]), text, mistake.reason)
 
     def order(self) -> tuple[int, ...]:
-        """Return transactions in an order that explains the results that have been checked."""
+        """Return transaction numbers in a sequential order that explains the checked results."""
         return tuple(self._checker.order() if self._checker else self._sequence)
 
     def _find_mistake(self) -> tuple[int, Mistake] | None:
@@ -122,7 +128,7 @@ class LinearizabilityMonitor:
             call = self._calls[number]
             if not is_end:
                 operation = self._operations[number] = call.as_operation()
-                operation.outcome = None  # It is not known in this tick.
+                operation.outcome = None  # The outcome is not known yet when the call starts.
                 self._checker.begin(operation)
                 continue
             operation = self._operations[number]
@@ -134,7 +140,7 @@ class LinearizabilityMonitor:
 
 
 def check_history(key: str, calls: Sequence[Call]) -> LinearizabilityResult:
-    """Return whether `calls` are linearizable, with an order or the first contradiction."""
+    """Check `calls` for linearizability, and return a valid order or the first contradiction."""
     monitor = LinearizabilityMonitor()
     for call in sorted(calls, key=lambda call: call.ended or 0):
         monitor.add_call(call)
@@ -151,16 +157,16 @@ def check_history(key: str, calls: Sequence[Call]) -> LinearizabilityResult:
         then = calls_as_of(calls, since)
         order, _ = _replay(then)
         if found.calls[-1].observes and misplaced[-1] in order:
-            # Either of two results of one tick can be explained, so we leave out the one named.
+            # Two results of one tick may each be valid alone, so we omit the one that is reported.
             order, _ = _replay([call for call in then if call.transaction != misplaced[-1]])
     return LinearizabilityResult(key, calls, order, misplaced, found.text, since, found.reason)
 
 
 def _replay(calls: Sequence[Call]) -> tuple[tuple[int, ...], Call | None]:
-    """Return an order of `calls` as far as there is one, and the first call that it cannot explain.
+    """Return the longest valid order found for `calls`, and the first call that does not fit it.
 
-    Unlike the monitor, this knows from the start which writes will be refused, so a read of such a
-    write's value is already wrong. The call is None if there is none, or the check is too hard.
+    Unlike the monitor, this function knows in advance which writes will be refused, so a read of a
+    refused write's value is wrong at once. The call is None if all fit or the check gives up.
     """
     checker, operations = Linearizable(STORE_MODEL), {call: call.as_operation() for call in calls}
     moments = [(call.started, False, call.transaction, call) for call in calls if not call.observes]
@@ -175,7 +181,7 @@ def _replay(calls: Sequence[Call]) -> tuple[tuple[int, ...], Call | None]:
 
 
 def calls_as_of(calls: Iterable[Call], tick: int) -> list[Call]:
-    """Return `calls` as they were known after `tick`."""
+    """Return the calls that had started by `tick`, without any result that arrived later."""
     return [
         call
         if call.ended is None or call.ended <= tick
@@ -189,18 +195,18 @@ def calls_as_of(calls: Iterable[Call], tick: int) -> list[Call]:
 
 
 class _KeyState(NamedTuple):
-    """The state that a result requires; value: None for any value, or if the key must not exist."""
+    """The state of a key that a result implies. `value` is None if it is unknown or absent."""
 
     exists: bool
     value: str | None = None
 
     def met_by(self, state: "_KeyState") -> bool:
-        """Return whether `state` can be this one."""
+        """Return whether `state` is compatible with this state."""
         same = None in (self.value, state.value) or self.value == state.value
         return self.exists == state.exists and same
 
     def made_by(self, call: Call) -> bool:
-        """Return whether `call` can lead to this state."""
+        """Return whether `call` is a write that can produce this state."""
         if call.observes:
             return False
         if not self.exists:
@@ -211,24 +217,28 @@ class _KeyState(NamedTuple):
 
 
 def _before(call: Call) -> _KeyState:
-    """Return the state before a call with a result."""
+    """Return the state that the key must have had just before an answered call."""
     if call.returns:
         return _KeyState(True, call.value)
     return _KeyState(call.rule.exists != (call.outcome == "failure"))
 
 
 def _after(call: Call) -> _KeyState:
-    """Return the state after a call with a result."""
+    """Return the state that the key must have had just after an answered call."""
     if call.observes:
         return _before(call)
     return _KeyState(True, call.value) if call.rule.stores else _KeyState(False)
 
 
-@lru_cache(maxsize=4)  # The search, the page and Why? each check the same run several times.
+@lru_cache(maxsize=4)  # The same run is often checked several times.
 def smallest_contradiction(calls: tuple[Call, ...], failed: Call, tick: int) -> Contradiction:
-    """Return as few calls as possible that contradict each other since the results of `tick`.
+    """Return a small subset of `calls` that contradict each other, with an explanation.
 
-    failed: a call that no order explains; it need not be among them.
+    It tries single calls first, then pairs, and then shrinks the whole history.
+
+    Args:
+        failed: A call that no order explains. It need not be part of the result.
+        tick: The tick in which the history stopped being linearizable.
     """
     for last in (failed, *(call for call in calls if call.answered and call.ended == tick)):
         undone = replace(last, outcome=None)
@@ -243,7 +253,7 @@ def smallest_contradiction(calls: tuple[Call, ...], failed: Call, tick: int) -> 
 
 
 def _alone(calls: Sequence[Call], call: Call) -> Contradiction | None:
-    """Return a contradiction if no call can have led to the state that `call` found."""
+    """Return a contradiction if no other call can have produced the state that `call` found."""
     required = _before(call)
     if not required.exists or any(
         required.made_by(other) and _may_precede(other, call)
@@ -262,7 +272,7 @@ def _alone(calls: Sequence[Call], call: Call) -> Contradiction | None:
 
 
 def _pair(calls: Sequence[Call], call: Call) -> Contradiction | None:
-    """Return a contradiction if `call` can come neither before nor after another one."""
+    """Return a contradiction if `call` can be ordered neither before nor after some other call."""
     others = [other for other in calls if other.answered and other is not call]
     for other in sorted(others, key=lambda one: (one.observes, -(one.ended or 0))):
         if _blocked(calls, other, call) and _blocked(calls, call, other):
@@ -285,9 +295,10 @@ def _may_precede(one: Call, other: Call) -> bool:
 
 
 def _blocked(calls: Sequence[Call], first: Call, then: Call) -> bool:
-    """Return whether `then` cannot come after `first`.
+    """Return whether `then` cannot be ordered after `first`.
 
-    Either it ended earlier, or no call between them can lead to the state that it found.
+    That is so if `then` ended before `first` started, or if neither `first` nor a call between them
+    can have produced the state that `then` found.
     """
     if not _may_precede(first, then):
         return True
@@ -302,7 +313,7 @@ def _blocked(calls: Sequence[Call], first: Call, then: Call) -> bool:
 
 
 def _fewest(calls: Sequence[Call]) -> list[Call]:
-    """Return as few calls as possible that contradict each other whether or not others happened."""
+    """Shrink `calls` to a few that contradict each other, whether or not the others took effect."""
     history = [call.as_operation() for call in sorted(calls, key=lambda call: call.started)]
     must = {call.transaction: call for call in calls if call.answered}
     size = len(must) // 2

@@ -1,7 +1,7 @@
-"""Properties of the membership protocol.
+"""The properties of the membership protocol: completeness, agreement and accuracy.
 
-Member lists are compared by one hash each (`MembershipMatrix.rings`), so a tick costs about as much
-as the changes in it, and a tick without changes costs nothing.
+Member lists are compared by their hashes (`MembershipMatrix.rings`). So the cost of a tick depends
+on the number of changes in it, and a tick without changes costs nothing.
 """
 
 from operator import ne
@@ -134,10 +134,10 @@ class Agreement(_ListProperty):
 class Accuracy(Property):
     """No live member is ever removed from a list.
 
-    A failure detector cannot guarantee this over a network that loses and delays messages, only
-    make it rare.  Paused and unreachable peers are alive, and removing them is a mistake too, since
-    no observer can tell the difference.  Not counted are peers that leave, and those that restarted
-    within the last `T_CLEANUP` ticks, because the removal concerns the peer before its restart.
+    If the network loses or delays messages, a failure detector can only make such removals rare.
+    Paused and unreachable peers count as alive, although no observer can distinguish them from
+    crashed peers. A removal is allowed if the peer is leaving, or if it restarted within the last
+    `T_CLEANUP` ticks, because the removal then refers to its previous incarnation.
     """
 
     events = (PeerStarted, MembersJoined, MembersRemoved)
@@ -146,10 +146,10 @@ class Accuracy(Property):
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
         self._violation: Verdict | None = None
-        self._has_entries = False  # a peer has listed another one
+        self._has_entries = False  # Whether any peer has listed another peer.
         self._has_removals = False
-        self._lists = 0  # the most that there were at once
-        self._started: dict[int, float] = {}  # last restart of each peer
+        self._lists = 0  # The largest number of live members so far.
+        self._started: dict[int, float] = {}  # The tick of each peer's last restart.
 
     def on_event(self, event: AnyEvent) -> None:
         match event:

@@ -1,10 +1,12 @@
-"""Acknowledged writes that no running peer has: which disks have them, and when they are lost.
+"""Track acknowledged writes that no running peer has, and decide when they are lost for good.
 
-A copy *covers* a write if it has the value of that write, or of one that may follow it: one that
-had not ended when it began.  A write without an answer never ends.  Versions play no part, because
-a wrong clock gives an earlier write the greater one, and a repair gives an old value a new one.
+A write is safe if some copy *covers* it. A copy covers a write W if it has the value of W, or of a
+write that may be ordered after W, which is any write that had not ended when W began. A write
+without an answer never ends. Versions are ignored, because a wrong clock can give an earlier write
+the greater version, and a repair gives an old value a new version.
 
-What covers the acknowledged write that began last covers all others of its key.
+Only the acknowledged write that began last is tracked for each key, because a copy that covers it
+also covers all the others.
 """
 
 from collections import defaultdict
@@ -34,7 +36,7 @@ from ringscope.scenario import Scenario
 
 
 class AcknowledgedWrite(NamedTuple):
-    """A write whose client heard of its success in tick `ended`."""
+    """A write whose success was reported to its client in tick `ended`."""
 
     started: int
     ended: int
@@ -43,11 +45,15 @@ class AcknowledgedWrite(NamedTuple):
 
 @dataclass(slots=True)
 class MissingWrite:
-    """A `write` of `key` that no running peer has had `since` a tick.
+    """An acknowledged write that no running peer has.
 
-    last_transaction: of the operations that had begun by then.  A later one cannot bring it back.
-    in_memory_until: the last tick in which a coordinator may hold it, unless a fault delays that.
-    disks: the crashed peers that have it; gone: the tick since which there are none.
+    Attributes:
+        since: The tick in which the write went missing.
+        last_transaction: The last operation begun by then. A later one cannot restore the write.
+        in_memory_until: The last tick in which a coordinator may still hold the value, if no fault
+            delays its messages.
+        disks: The crashed peers that have, or may have, the write on their disks.
+        gone: The tick since which no disk has had the write, or None while a disk has it.
     """
 
     key: str
@@ -61,11 +67,14 @@ class MissingWrite:
 
 @dataclass(slots=True)
 class _Key:
-    """What is known of a key; a value of None is a tombstone.
+    """The copies and writes of one key. A value of None stands for a tombstone.
 
-    copies: by peer, running or crashed, the value of its copy.
-    ends: by value, when its last write ended; unended: how many of its stored writes have not.
-    asked, deleted: the last tick in which an operation began, and in which a delete took effect.
+    Attributes:
+        copies: The value at each peer, whether the peer is running or crashed.
+        ends: For each value, the tick in which its last write ended.
+        unended: For each stored value, how many of its writes have not ended.
+        asked: The last tick in which an operation began or a copy was dropped.
+        deleted: The last tick in which a delete took effect.
     """
 
     copies: dict[int, str | None] = field(default_factory=dict)
@@ -83,17 +92,21 @@ class _Key:
 
 
 class MissingWriteTracker:
-    """Follows the copies of running and of crashed peers; `update` it after each tick.
+    """Finds acknowledged writes that no running peer has. Call `update` after each tick.
 
-    faults: must receive each event before the `handlers`.
-    on_disks, in_doubt, lost: by key, a missing write that crashed peers have, one that may still
-    come back without them, and one that cannot.
-    next_loss: the tick in which a write in doubt is lost if nothing else happens.
-    may_hide: the peers run a user's code, which can have a write where no event shows it: in a log,
-    or on its disk.
-    count: of the acknowledged writes.
-    unstored: the first write that a user's code acknowledged before it was in a `store`.  It may be
-    lost, or be safe in a log, so it is not followed.
+    Args:
+        faults: The record of faults, which must receive each event before `handlers` does.
+
+    Attributes:
+        on_disks: By key, the missing writes that a crashed peer has on its disk.
+        in_doubt: By key, the missing writes that are on no disk, but may still come back.
+        lost: By key, the missing writes that cannot come back.
+        next_loss: The next tick in which a write in doubt becomes lost, if nothing else happens.
+        may_hide: Whether the peers run a user's code, which can keep a write where no event shows
+            it, such as in a log or on disk.
+        count: The number of acknowledged writes.
+        unstored: The first write that a user's code acknowledged before it was in any `store`. Such
+            writes are not tracked, because they may be either lost or safe in a log.
     """
 
     def __init__(self, faults: Disturbances) -> None:
@@ -108,7 +121,7 @@ class MissingWriteTracker:
         self.may_hide, self._has_disks = not offered.has_versions, offered.uses_disk
         self._keys: dict[str, _Key] = defaultdict(_Key)
         self._held: dict[int, dict[str, None]] = defaultdict(dict)  # keys by peer
-        #: By transaction of a write without an answer: its start, and the values stored for it.
+        #: For each unanswered write, by transaction: its start tick and the values stored for it.
         self._unended: dict[int, tuple[int, list[str | None]]] = {}
         self._changed: dict[str, None] = {}
         self._transaction = 0
@@ -122,22 +135,23 @@ class MissingWriteTracker:
 
     @property
     def are_safe(self) -> bool:
-        """Whether no write is missing, and `update` would not have to look for one."""
+        """Whether no write is missing and no key has to be examined by `update`."""
         return not (self._changed or self.on_disks or self.in_doubt or self.lost)
 
     @property
     def has_unread_disks(self) -> bool:
-        """Whether a crashed peer has a disk, from which it may bring back a write."""
+        """Whether some crashed peer has a disk, from which a restart may restore a write."""
         return self._has_disks and bool(self._faults.presence.crashed)
 
     def update(self, now: int) -> None:
-        """Sort the missing writes as of the end of tick `now`."""
+        """Update `on_disks`, `in_doubt` and `lost` at the end of tick `now`."""
         for key in self._changed:
             if key not in self.lost and (self.may_hide or key not in self.in_doubt):
                 self._locate(now, key)
         self._changed.clear()
         if now >= self.next_loss:
-            last_chance = cache(partial(self._last_chance, now))  # a crash takes many keys alike
+            # One crash gives many keys the same deadline, so it is cached.
+            last_chance = cache(partial(self._last_chance, now))
             doubts = self.in_doubt.items()
             ticks = {key: last_chance(one.since, one.in_memory_until) for key, one in doubts}
             self.lost |= {key: self.in_doubt.pop(key) for key in ticks if ticks[key] <= now}
@@ -153,7 +167,7 @@ class MissingWriteTracker:
             return
         missing = self.on_disks.get(key) or self.in_doubt.get(key)
         if missing is None or missing.write != write:
-            # A peer that has another copy may be repairing it, which no event shows.
+            # A peer with a different copy may be repairing the key, which no event shows.
             asked = now if any(peer in up for peer in state.copies) else state.asked
             in_memory_until = max(now, asked + self._faults.scenario.operation_timeout)
             missing = MissingWrite(key, write, now, self._transaction, in_memory_until)
@@ -166,7 +180,10 @@ class MissingWriteTracker:
             self.in_doubt[key], missing.gone, self.next_loss = missing, now, now
 
     def _is_running(self, state: _Key, started: int) -> bool:
-        """Return whether a running peer has a write; a deleted key needs no copy."""
+        """Return whether a running peer covers the write that began in tick `started`.
+
+        A deleted key needs no copy.
+        """
         has_copy = False
         for peer, value in state.copies.items():
             if peer in self._up:
@@ -176,7 +193,7 @@ class MissingWriteTracker:
         return not has_copy and state.deleted >= started and state.covers(None, started)
 
     def _hiding(self, missing: MissingWrite) -> list[int]:
-        """Return the crashed peers whose disks may have a write that was not in their stores."""
+        """Return the crashed peers that may have the write on disk, although not in `store`."""
         if not (self.may_hide and self._has_disks):
             return []
         presence = self._faults.presence
@@ -193,11 +210,12 @@ class MissingWriteTracker:
         faults = self._faults
         incidents = faults.faults_in_force(0, now)
         if not self.may_hide:
-            # A reply leads to a repair, and a hand-over may go by way of a third peer.
+            # Allow two more hops: a reply triggers a repair, and a third peer may relay a
+            # hand-over.
             return last_arrival(incidents, last_arrival(incidents, in_memory_until) + 1)
         if not self._up:
             return last_arrival(incidents, faults.presence.changed)
-        # An acceptor of Paxos keeps a value on its disk until a client asks, however late that is.
+        # A Paxos acceptor keeps a value on its disk until a client reads it, however late that is.
         has_old_disk = any(life.remembers_since <= since for life in self._up.values())
         if (self._has_disks and has_old_disk) or any(one.ended is None for one in incidents):
             return inf
@@ -241,7 +259,7 @@ class MissingWriteTracker:
             state.deleted = event.tick
         if event.cause == "write" or self.may_hide:
             if (write := self._unended.get(event.version[TRANSACTION])) is None:
-                if self.may_hide:  # a value that the code has computed is as new as its first copy
+                if self.may_hide:  # A computed value dates from its first copy.
                     state.ends.setdefault(value, event.tick)
             elif value not in write[1]:
                 write[1].append(value)
@@ -253,8 +271,8 @@ class MissingWriteTracker:
             self._changed[key] = None
 
     def _on_return(self, event: CopyStored, state: _Key) -> None:
-        """Drop a missing write that is back, though it may be replaced within the tick."""
-        # A user's code may take a write from its log at any time, even after it was given up.
+        """Stop tracking a missing write if `event` restores it, even if only within this tick."""
+        # A user's code may restore a write from its log at any time, even after it counted as lost.
         for some in (self.on_disks, self.in_doubt, *([self.lost] if self.may_hide else ())):
             one = some.get(event.key)
             is_in_time = one and (one.disks or event.version[TRANSACTION] <= one.last_transaction)
@@ -264,7 +282,7 @@ class MissingWriteTracker:
     def _on_dropped(self, event: CopyDropped) -> None:
         state = self._keys[event.key]
         state.copies.pop(event.peer, None)
-        state.asked = event.tick  # its repair of the copy may be under way
+        state.asked = event.tick  # The peer may still be repairing this copy.
         self._held[event.peer].pop(event.key, None)
         self._changed[event.key] = None
 
@@ -277,14 +295,14 @@ class MissingWriteTracker:
             self._changed |= self._held[event.peer]
         if self.may_hide:
             self._changed |= dict.fromkeys([*self.on_disks, *self.in_doubt])
-        # A peer that restarts with its disk reports those copies anew.
+        # A peer that restarts with its disk reports its copies again.
         if not (isinstance(event, PeerFailed) and self._has_disks):
             for key in self._held.pop(event.peer, ()):
                 del self._keys[key].copies[event.peer]
 
 
 def find_lost_write(scenario: Scenario, events: Iterable[AnyEvent], key: str) -> MissingWrite:
-    """Return the write of `key` that is lost after these `events`; raises `KeyError` if none is."""
+    """Return the acknowledged write to `key` that is lost after `events`, or raise `KeyError`."""
     faults = Disturbances(scenario)
     tracker = MissingWriteTracker(faults)
     for event in events:

@@ -1,12 +1,14 @@
-"""The property progress for users' nodes, of whose protocol nothing is known.
+"""The progress property for users' nodes, whose protocol is unknown.
 
-One timeout proves little: writers may abort each other, and one kind of request may have to wait,
-as for a lock.  So it is violated only if a whole key, a whole peer or all writers are starved, or
-if a kind of operation that need not wait has never been answered.  A request that may wait
-is due only while the model can grant it; see `waiters`.
+A single timeout proves little, because writers may abort each other and a request may have to wait,
+for example for a lock. So progress is violated only if a whole group of operations is *starved* of
+answers after the recovery time: those on one key, those through one peer, or all writes. It is also
+violated if a kind of operation that need not wait has never been answered. A request that may wait
+needs an answer only while the model can grant it (see `waiters`).
 
-A refusal is an answer, and consistency checks whether it is right.  For a node that is not checked
-for consistency, progress is also violated if every peer refuses a write that cannot be wrong.
+A refusal counts as an answer, and consistency checks whether it is right. If the node is not
+checked for consistency, progress is also violated when every peer refuses a write that must be
+valid.
 """
 
 from collections import Counter, defaultdict
@@ -36,31 +38,35 @@ from ringscope.history.properties.property import (
 from ringscope.history.properties.waiters import Waiters, waiting_kinds
 from ringscope.phrasing import pluralize
 
-#: The operations on one key, those through one peer, all writes, or those of one kind.
+#: A group of operations: those on one key, those through one peer, all writes, or one kind.
 _Group: TypeAlias = tuple[Literal["key", "peer", "writes", "kind"], str]
-#: So many timeouts, of two kinds of operations or more, starve a peer or the writers.
+#: The number of timeouts from which on a peer, all writes or a kind can count as starved.
 _MANY = 3
 
 
 class _Silence(NamedTuple):
-    """The overdue operations of a group since its last answer; `alone`: those without a rival."""
+    """The operations of a group that have timed out without a reason since its last answer.
+
+    `overdue` has all of them, and `alone` has those without a concurrent write to their key.
+    """
 
     overdue: list[OperationStarted]
     alone: list[OperationStarted]
 
 
 class _Refusals:
-    """Finds peers that refuse a write to an unused key, although the same was accepted before.
+    """Finds peers that refuse a write to an unused key, although an equal write once succeeded.
 
     Attributes:
-        peers: The peers that have done so when an answer was due, since the last successful write.
+        peers: The peers that have done so after the recovery time, since the last successful write.
     """
 
     def __init__(self) -> None:
         self.peers: set[int] = set()
-        self._writes = Counter[str]()  # by key, the writes that were not refused
+        self._writes = Counter[str]()  # By key, the number of writes that were not refused.
         self._first_writes: set[int] = set()  # transactions
-        self._accepted: set[tuple[str, tuple[str, ...]]] = set()  # their kinds and operands
+        # The kinds and operands of the first writes that have succeeded.
+        self._accepted: set[tuple[str, tuple[str, ...]]] = set()
 
     def on_started(self, write: OperationStarted) -> None:
         if not self._writes[write.key]:
@@ -90,23 +96,26 @@ class Progress(CalmProperty):
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
         self._pending: dict[int, OperationStarted] = {}  # by transaction
-        self._writers: dict[str, int] = defaultdict(int)  # pending ones, by key
-        self._written: dict[str, int] = {}  # by key, when a writer last ended
-        self._answered: dict[_Group, int] = {}  # when each last got an answer
+        self._writers: dict[str, int] = defaultdict(int)  # The number of pending writes, by key.
+        self._written: dict[str, int] = {}  # By key, the tick in which a write last ended.
+        self._answered: dict[_Group, int] = {}  # The tick of each group's last answer.
         self._last_answer = -1
         self._answers = self._timeouts = 0
         self._may_block = context.scenario.capabilities.may_block
-        self._has_succeeded = False  # refusing everything is no progress
-        self._unanswered: dict[str, list[OperationStarted]] = {}  # by key, since its last answer
+        self._has_succeeded = False  # Refusing everything does not count as progress.
+        # By key, the operations that have timed out since the key's last answer.
+        self._unanswered: dict[str, list[OperationStarted]] = {}
         self._logged: dict[int, LoggedEnd] = {}  # by transaction
         self._silences: dict[_Group, _Silence] = {}
         self._starved: dict[_Group, Verdict] = {}
         self._waiting = context.scenario.capabilities.waiting
-        self._waiters: dict[str, Waiters] = {}  # by key, if a kind is `_waiting`
-        self._late: dict[int, OperationStarted] = {}  # by transaction, those that have timed out
-        self._grantable: dict[int, int] = {}  # by transaction of some of these, since which tick
-        self._unserved: Verdict | None = None  # the violation by one of them, which lasts
-        self._final: Verdict | None = None  # a violation that no later answer ends
+        self._waiters: dict[str, Waiters] = {}  # By key. Empty unless some requests may wait.
+        # By transaction, the requests that may wait and have timed out.
+        self._late: dict[int, OperationStarted] = {}
+        # For some of the `_late` requests, the tick since which the model could grant them.
+        self._grantable: dict[int, int] = {}
+        self._unserved: Verdict | None = None  # A permanent violation by a `_grantable` request.
+        self._final: Verdict | None = None  # A violation that no later answer can end.
         is_consistent = "consistency" in (context.scenario.capabilities.properties or ())
         self._refusals = _Refusals() if self.recovery.is_strict and not is_consistent else None
 
@@ -149,7 +158,8 @@ class Progress(CalmProperty):
 
     def judge(self, now: int) -> Verdict:
         last = self.context.scenario.ticks - 1
-        self.open_until, self.looks_again = max(now, last - 1), now < last  # who waits in the end?
+        # Check again in the last tick, to report the clients that are still waiting.
+        self.open_until, self.looks_again = max(now, last - 1), now < last
         unserved = self._judge_grantable(now)
         if violation := self._final or self._unserved or next(iter(self._starved.values()), None):
             if self.recovery.has_hard_deadline:
@@ -219,7 +229,8 @@ class Progress(CalmProperty):
             return
         has_rival = self._writers[one.key] or self._written.get(one.key, -1) >= one.tick
         for group in _groups(one):
-            since = 0 if group[0] == "kind" else one.tick  # a kind is starved only from the start
+            # A kind of operation counts as starved only if it has never been answered.
+            since = 0 if group[0] == "kind" else one.tick
             if self._answered.get(group, -1) < since and group not in self._starved:
                 silence = self._silences.setdefault(group, _Silence([], []))
                 silence.overdue.append(one)
@@ -256,10 +267,11 @@ class Progress(CalmProperty):
         return self._may_wait(one.kind) and self._waiters[one.key].has_to_wait(one.transaction)
 
     def _is_plainly_due(self, now: int, one: OperationStarted) -> bool:
-        """Return whether nothing was in the way of a request that has timed out.
+        """Return whether a timed-out request had no competitor and could be granted all the time.
 
-        One that could be granted for half of its time gets the time to recover for a late answer.
-        If its client had left before, the node may have dropped it with good reason.
+        If it had competitors, but could be granted for the second half of its time, it is added to
+        `_grantable` and gets the recovery time for a late answer. Other requests are exempt,
+        because the node may rightly drop a request whose client has given up.
         """
         waiters, number = self._waiters[one.key], one.transaction
         if waiters.is_alone(number):
@@ -269,11 +281,14 @@ class Progress(CalmProperty):
         return False
 
     def _judge_grantable(self, now: int) -> Verdict | None:
-        """Look at the requests whose time is up; return the verdict on one that has some left."""
+        """Check the `_grantable` requests whose deadline has passed, and stop tracking them.
+
+        Returns an open verdict on the first request that still has time, or None.
+        """
         verdict, timeout = None, self.context.scenario.operation_timeout
         for number, since in [*self._grantable.items()]:
             one = self._late[number]
-            # Each change may serve a request that this one is queued behind.
+            # Each write extends the deadline, since it may serve a request ahead in the queue.
             deadline = max(since + self.patience, self._waiters[one.key].changed + timeout)
             if not self._is_due(one.tick):
                 del self._grantable[number]
@@ -292,7 +307,7 @@ class Progress(CalmProperty):
         one = self._late.pop(event.transaction)
         waiters, timeout = self._waiters[one.key], self.context.scenario.operation_timeout
         since = event.tick - max(self.patience, timeout)
-        # The answer shows that no fault has lost the request, so it may be from before the calm.
+        # The answer proves that the request was not lost, so it may predate the fault-free period.
         is_due = self._is_due(event.tick - timeout)
         if event.outcome == "success" and is_due and max(one.tick, waiters.changed) < since:
             self._blame_if_unserved(event.tick, one, since)
@@ -314,9 +329,10 @@ class Progress(CalmProperty):
     # --- starved groups -------------------------------------------------------------------------
 
     def _evidence(self, group: _Group, silence: _Silence) -> Sequence[OperationStarted]:
-        """Return the timeouts that prove the group to be starved; empty if they are too few."""
+        """Return the timeouts that prove that `group` gets no answers, or () if too few exist."""
         overdue, alone = silence
-        if group[0] == "kind":  # a peer that answers nothing may leave its clients to a leader
+        # A peer that answers no request at all may expect its clients to go to a leader.
+        if group[0] == "kind":
             calm, answered = self.calm_since(), self._answered
             alone = [op for op in alone if answered.get(("peer", str(op.coordinator)), -1) >= calm]
             return alone if len(alone) >= _MANY and not self._may_block else ()

@@ -1,4 +1,4 @@
-"""Properties of users' nodes."""
+"""Properties of users' nodes: no exceptions, and their own invariants and liveness conditions."""
 
 from collections.abc import Sequence
 
@@ -26,7 +26,7 @@ from ringscope.history.properties.property import (
 )
 from ringscope.phrasing import quoted, verb, were_checked
 
-#: What to do about a plain `eventually` condition that becomes false again without a fault.
+#: The advice for a plain `eventually` condition that becomes false again without a fault.
 FORMS_ADVICE = (
     "If it has to stay true, name the method eventually_always. If it may come and go, name it "
     "always_eventually."
@@ -34,7 +34,10 @@ FORMS_ADVICE = (
 
 
 class _EachTick(Property):
-    """A property that is checked after every tick; the verdict has their number in the end."""
+    """A property that is checked after every tick; the verdict has their number in the end.
+
+    That is, the final verdict states how many ticks were checked.
+    """
 
     unit = "tick"
 
@@ -109,7 +112,10 @@ class Invariant(_EachTick):
 
 
 def describe_unchanged(claims: Sequence[str], where: str = "") -> str:
-    """Return sentences on invariants that were never at stake, `where` as in " in any schedule"."""
+    """Return a warning that the invariants in `claims` were not exercised by any state change.
+
+    `where` is inserted into the first sentence, for example " in any schedule".
+    """
     were, they_read, they_say = (
         verb(len(claims), *forms)
         for forms in (("was", "were"), ("it reads", "they read"), ("it says", "they say"))
@@ -123,9 +129,9 @@ def describe_unchanged(claims: Sequence[str], where: str = "") -> str:
 class Eventually(QuietProperty):
     """What the author of a node expects becomes true when faults and operations are over.
 
-    The forms of a condition differ in what happens when it becomes false again (a *relapse*) after
-    the time to recover is over.  That violates `eventually_always`.  It gives `always_eventually`
-    and plain `eventually` a new time to recover, and the plain form also gets a warning.
+    A condition has one of three forms. They differ in what happens if the condition becomes false
+    again after the recovery time (a *relapse*). A relapse violates `eventually_always`. It restarts
+    the recovery time for `always_eventually` and for plain `eventually`, which also gets a warning.
     """
 
     events = (EventuallyChanged, OperationStarted, OperationEnded, *DISTURBANCES)
@@ -135,11 +141,11 @@ class Eventually(QuietProperty):
         super().__init__(context)
         self._claims = context.scenario.capabilities.eventualities
         self._forms = context.scenario.capabilities.liveness_forms
-        self._false: dict[int, EventuallyChanged] = {}  # by number, the oldest first
-        self._true_since: int | None = None  # None: no claim was ever false
-        self._recovered: dict[int, int] = {}  # by number, when it last became true
+        self._false: dict[int, EventuallyChanged] = {}  # By condition number, oldest first.
+        self._true_since: int | None = None  # None until a false condition has become true.
+        self._recovered: dict[int, int] = {}  # The tick in which each condition last became true.
         self._violations: dict[int, Verdict] = {}  # by number
-        self._warning = ""  # about the first relapse of a plain condition
+        self._warning = ""  # The warning about the first relapse of a plain condition.
 
     def on_event(self, event: AnyEvent) -> None:
         if isinstance(event, OperationStarted | OperationEnded):
@@ -171,7 +177,7 @@ class Eventually(QuietProperty):
         return verdict
 
     def _judge_false(self, now: int) -> Verdict:
-        """Return the verdict on the false condition that has the earliest deadline."""
+        """Return the verdict when some conditions are false, based on the earliest deadline."""
         for relapse in self._false.values():
             is_plain = self.recovery.is_strict and self._forms[relapse.number] == "eventually"
             if is_plain and relapse.tick == now and self.is_due(now) and not self._warning:
@@ -189,20 +195,21 @@ class Eventually(QuietProperty):
         if verdict.standing == "violated":
             self._violations[change.number] = verdict
         elif all(map(self._is_between_turns, self._false.values())):
-            self.looks_again = True  # at the deadline
+            self.looks_again = True  # Check again at the deadline.
             text = f"{_sentences(self._claims)} That has been true again and again."
             return holds(len(self._claims), text)
         return verdict
 
     def _is_between_turns(self, change: EventuallyChanged) -> bool:
-        """Return whether an `always_eventually` condition is false in the way that it may be.
+        """Return whether `change` is an allowed relapse of an `always_eventually` condition.
 
-        A run can end at any moment, and two such conditions may never be true together.
+        It must be allowed, because a run can end at any moment, and two conditions of this form may
+        never be true at the same time.
         """
         return self._forms[change.number] == "always_eventually" and self._is_relapse(change)
 
     def _is_relapse(self, change: EventuallyChanged) -> bool:
-        """Return whether a condition had recovered since the last fault or operation."""
+        """Return whether a condition became false after it had recovered, or after its deadline."""
         quiet_since = max(self.calm_since(), self.last_operation)
         has_recovered = self._recovered.get(change.number, -1) >= quiet_since
         return self.is_due(change.tick) or (has_recovered and not self.unrest())

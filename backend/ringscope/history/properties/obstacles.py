@@ -1,4 +1,4 @@
-"""Obstacles: what the faults of a run do to messages, as far as deadlines depend on it."""
+"""Work out how faults block or delay messages, so that deadlines can allow for them."""
 
 from collections.abc import Iterable, Sequence
 from functools import lru_cache
@@ -14,12 +14,15 @@ from ringscope.history.incidents import Incident
 
 
 class Obstacle(NamedTuple):
-    """A fault that stops or delays messages.
+    """A fault that blocks, loses or delays messages.
 
-    began: the tick from which on it is in the way; for a fault of the network, that of the first
-    message that it meets.
-    delay: most ticks that it adds to a message; loss: probability that it loses one.  Both are 0
-    if it lets nothing pass, since more time would not help.
+    A fault that blocks all messages has `delay` and `loss` 0, because more time would not help.
+
+    Attributes:
+        began: The tick in which it took effect. For a network fault, that is when it first affected
+            a message.
+        delay: The maximum number of ticks that it adds to a message.
+        loss: The probability that it loses a message.
     """
 
     incident: Incident
@@ -29,11 +32,14 @@ class Obstacle(NamedTuple):
 
     @property
     def cleared(self) -> float:
-        """The tick by which it has ended and its late messages have arrived; infinite before."""
+        """The tick by which the fault is over and its delayed messages have arrived.
+
+        It is infinite while the fault is active.
+        """
         return inf if self.incident.ended is None else self.incident.ended + self.delay
 
     def is_between(self, one: int, other: int) -> bool:
-        """Return whether it ever affects messages between two peers, in either direction."""
+        """Return whether the fault can affect messages between two peers, in either direction."""
         fault = self.incident.fault
         if isinstance(fault, NetworkFault):
             return _is_between(fault, self.incident.live, one, other)
@@ -50,9 +56,9 @@ def _is_between(fault: NetworkFault, live: tuple[int, ...], one: int, other: int
 
 
 def find_obstacle(incident: Incident, now: int | None = None) -> Obstacle | None:
-    """Return the obstacle that a fault is; None if all messages still arrive in time.
+    """Return the `Obstacle` for a fault, or None if the fault neither blocks nor delays messages.
 
-    now: the tick in which it first strikes, if that is not its beginning.
+    `now` is the tick in which the fault first takes effect. It defaults to the fault's start.
     """
     fault, now = incident.fault, incident.began if now is None else now
     if isinstance(fault, SpeedFault):
@@ -67,9 +73,10 @@ def find_obstacle(incident: Incident, now: int | None = None) -> Obstacle | None
 
 
 def last_arrival(faults: Sequence[Incident], sent: float) -> float:
-    """Return the tick by which all messages sent up to tick `sent` are handled, or lost.
+    """Return the tick by which all messages sent up to tick `sent` are handled or lost.
 
-    faults: in the order in which they began.  The tick is infinite while one holds messages back.
+    `faults` must be sorted by their start. The result is infinite if a fault that has not ended yet
+    holds the messages back.
     """
     delays: list[tuple[int, float, Effect]] = []
     waits: list[tuple[int, float, float]] = []
@@ -89,7 +96,7 @@ def last_arrival(faults: Sequence[Incident], sent: float) -> float:
         of_copy = max((one.late[1] for one in active if one.copies), default=0)
         return of_copy + sum(one.late[1] for one in active if not one.copies)
 
-    # A message from the last tick of a delay may arrive after all later ones.
+    # A message sent in the last tick of a delay may arrive after all later messages.
     ticks = [sent, *(min(sent, ended - 1) for _, ended, _ in delays)]
     due = max(tick + 1 + delay_at(tick) for tick in ticks)
     for began, ended, wait in waits:
@@ -99,7 +106,7 @@ def last_arrival(faults: Sequence[Incident], sent: float) -> float:
 
 
 def last_duplicate_arrival(faults: Iterable[Incident]) -> int:
-    """Return the tick by which the duplicates of the faults that have ended have all arrived."""
+    """Return the tick by which all duplicate messages from ended faults have arrived, or 0."""
     arrivals = (
         incident.ended + effect.late[1]
         for incident in faults

@@ -1,10 +1,12 @@
-"""Outages of the whole group, after which the store may have to wait for peers that are down.
+"""Decide whether the store may wait for crashed peers after the whole group was down.
 
-It may if these can have gone on by themselves: if they are a quorum, counting peers that have lost
-their disks.  docs/reference/outages.md states these conditions.  They are worked out from the
-events alone, not from what the store believes.
+It may wait if the missing peers could have continued without the others. That is so if they form a
+quorum, together with the peers that have lost their disks. docs/reference/outages.md lists the
+conditions. They are derived from the events alone, independently of the store's own state.
 
-Under rules 9 it may also wait without an outage, if too few *witnesses* run; see `store.rules9`.
+Under version 9 of the rules, the store may also wait without an outage, if too few *witnesses* are
+running. A witness is a peer that the group has admitted and that has kept its disk
+(`store.rules9`).
 """
 
 from collections.abc import Callable, Collection
@@ -19,10 +21,14 @@ from ringscope.simulation.hosts.store_host import FOUNDERS
 
 
 class Outages:
-    """Tracks what has happened to the group since the store last served in calm.
+    """Tracks crashes and lost disks since the store last answered with no hand-over pending.
 
-    had_time(since, tick, peers): whether a hand-over among these peers had its time.
-    has_happened: whether all peers that knew the group may have been down at once.
+    Args:
+        had_time: `had_time(since, tick, peers)` returns whether a hand-over of keys among `peers`
+            that began in tick `since` had enough time to finish by `tick`.
+
+    Attributes:
+        has_happened: Whether all peers that knew the group may have been down at the same time.
     """
 
     def __init__(
@@ -33,31 +39,32 @@ class Outages:
         self.has_happened = False
         self._context, self._peers, self._had_time = context, context.presence, had_time
         self._quorum = min(context.scenario.read_quorum, context.scenario.write_quorum)
-        self._stopped = 0  # crashes and leaves so far
+        self._stopped = 0  # The number of crashes and departures so far.
         self._has_terms = context.scenario.rules >= TERMS
         self._needs_witnesses = context.scenario.rules == WITNESSES
         # The peers that have lost their disks, until the store has served with them again.
         self._wiped: set[int] = set()
-        # If witnesses are needed: the peers that are new or have lost their disks, until the group
-        # is sure to have admitted them.  All others are witnesses.
+        # If the rules need witnesses, these are the new or wiped peers that the group may not have
+        # admitted yet. All other peers are witnesses.
         self._unadmitted: set[int] = set()
-        self._known: set[int] = set()  # the peers that have ever started
-        # Whether a change of the roster may have left keys with too few copies.  If peer 3 of three
-        # leaves at 40 and peer 4 joins at 41, a key may be on peers 1 and 2 alone until the
-        # hand-over ends; after an outage at 42, a single missing peer can then be the one that
-        # has it, although one peer is no quorum.
+        self._known: set[int] = set()  # The peers that have ever started.
+        # Whether a change of the roster may have left keys with too few copies. Suppose that peer 3
+        # of three leaves at tick 40 and peer 4 joins at 41. Until the hand-over ends, only peers 1
+        # and 2 may have a key. After an outage at 42, a single missing peer can then be the one
+        # that has the key, although one peer is not a quorum.
         self._is_thinned = False
         self._was_ever_thinned = False
-        self._founded: int | None = None  # the tick, if the group was still forming then
+        # The tick of the first operation, if the group was still forming at that time.
+        self._founded: int | None = None
 
     @property
     def has_doubts(self) -> bool:
-        """Whether `on_recovery` would change anything."""
+        """Whether `on_recovery` has an outage, a lost disk or a roster change to clear."""
         return self.has_happened or self._is_thinned or bool(self._wiped or self._unadmitted)
 
     @property
     def may_wait(self) -> bool:
-        """Whether the store may wait for the peers that are down."""
+        """Whether the store is allowed to wait for crashed peers instead of answering."""
         peers = self._peers
         lacks_witnesses = not self._has_witnesses(peers.running)
         if not peers.crashed or not (self.has_happened or lacks_witnesses):
@@ -75,20 +82,20 @@ class Outages:
         return not self._needs_witnesses or witnesses >= self._smallest_group
 
     def on_founding(self, now: int) -> None:
-        """Record the first operation."""
+        """Record the tick of the run's first operation, if the group is still forming then."""
         scenario = self._context.scenario
         has_formed = self._had_time(scenario.start_tick(scenario.peers), now, self._peers.running)
         self._founded = None if has_formed else now
 
     def on_recovery(self) -> None:
-        """Record that a client got an answer when all hand-overs had had their time."""
+        """Clear the recorded outage, because a client got an answer with no hand-over pending."""
         self.has_happened, self._founded = False, None
         self._wiped -= self._peers.running
         self._unadmitted -= self._peers.running
         self._is_thinned &= bool(self._peers.crashed)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Process `event`."""
+        """Record a peer's start, crash or departure, or a `FORGET` action. Ignore other events."""
         match event:
             case PeerStarted(peer=peer):
                 self._on_start(peer, self._peers.lives[peer])
@@ -103,7 +110,7 @@ class Outages:
     def _on_start(self, peer: int, life: Life) -> None:
         is_new = life.origin == "new"
         self._is_thinned |= is_new and len(self._peers.roster) <= self._quorum
-        # A peer that has left comes back without a disk, and does not know what it has done.
+        # A peer that has left comes back without a disk, so it has no record of what it did.
         has_rejoined = self._has_terms and is_new and peer in self._known
         if life.has_lost_disk or (has_rejoined and not life.has_disk):
             self._wiped.add(peer)
@@ -113,7 +120,7 @@ class Outages:
 
     def _on_stop(self, event: PeerFailed | PeerLeft) -> None:
         now, life, running = event.tick, self._peers.lives.get(event.peer), self._peers.running
-        if life and not life.is_leaving:  # it has taken part in hand-overs until now
+        if life and not life.is_leaving:  # The peer has taken part in hand-overs until now.
             running = running | {event.peer}
 
         def is_settled(one: Life) -> bool:
@@ -124,15 +131,15 @@ class Outages:
             self._unadmitted -= {p for p in self._unadmitted & running if is_settled(lives[p])}
         admitted = (one for p, one in self._peers.up.items() if p not in self._unadmitted)
         oldest = [*islice(admitted, self._quorum)]
-        # Peers that are too few for a quorum cannot know what a peer has done that they never met.
+        # Fewer peers than a quorum cannot know what a peer that they never met has done.
         if life and not is_settled(life):
             self.has_happened |= len(oldest) < self._quorum or not is_settled(oldest[-1])
-        # A peer that stops during its hand-over cannot show that it has what a forgotten one had.
+        # A peer that stops during its hand-over cannot prove that it has a forgotten peer's keys.
         if life and self._has_terms and self._was_ever_thinned:
             self._is_thinned |= event.peer in self._unadmitted or not is_settled(life)
         self._stopped += 1
         self._is_thinned |= isinstance(event, PeerLeft)
-        # The group goes on if a peer is left that is sure to know it.
+        # There is no outage if some remaining peer certainly knows the group.
         if self._founded is not None and not self._had_time(self._founded, now, running):
             self.has_happened |= self._stopped >= min(FOUNDERS, self._context.scenario.peers)
         else:

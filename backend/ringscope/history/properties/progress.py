@@ -1,4 +1,4 @@
-"""The property progress: a timeout needs a reason."""
+"""The progress property of the built-in store: an operation may only time out for a reason."""
 
 from collections import defaultdict, deque
 from collections.abc import Collection
@@ -31,21 +31,21 @@ from ringscope.history.properties.short_timeouts import ShortTimeouts
 from ringscope.history.waits import Wait, WaitTracker
 from ringscope.protocol.store.replica import LEASE_TICKS
 
-#: Ticks of three rounds: a query, another one if its version was too old, and the write.
+#: The ticks for three rounds: a query, a second query if the version was too old, and the write.
 ROUNDS_TICKS = 6
-#: Ticks of a query and a read repair, which is all that a read of a quiet key may need.
+#: The ticks for a query and a read repair, which suffice to read a key without recent changes.
 QUIET_READ_TICKS = 4
-#: In larger groups it takes too long to find out whether a peer can relay all hand-overs.
+#: The largest group in which we look for a peer that can relay all hand-overs, since that is slow.
 _MAX_RELAYING = 50
 
 
 class Progress(Property):
     """An operation whose quorum can be reached gets an answer in time.
 
-    It may time out while replica sets change hands, and if its time is too short for its rounds.
-    Writers of a key take turns, so it may also time out while another writer is served, or is
-    hindered by a fault during its turn.  The property is open while the store waits for peers,
-    which it may do only if too few are left for a quorum, or as `Outages` allows.
+    An operation may time out while keys are handed over to new replicas, or if the timeout is too
+    short for its rounds. Writers of a key take turns, so it may also time out while another writer
+    is served or is held up by a fault. The property is open while the store waits for peers. The
+    store may wait only if too few peers are left for a quorum, or if `Outages` allows it.
     """
 
     events = (
@@ -60,19 +60,19 @@ class Progress(Property):
         self._pending: dict[int, OperationStarted] = {}  # by transaction
         self._timed_out: list[OperationStarted] = []  # in this tick
         self._writers: dict[str, deque[OperationStarted]] = defaultdict(deque)  # recent, by key
-        self._served: dict[str, int] = {}  # by key: when a writer last got an answer
-        self._written: dict[str, int] = {}  # by key: when a writer last began
-        self._changed: int | None = None  # tick of the last change of members
-        self._is_founding = True  # nothing has happened but the first starts
+        self._served: dict[str, int] = {}  # By key, the tick in which a write was last answered.
+        self._written: dict[str, int] = {}  # By key, the tick in which a write last began.
+        self._changed: int | None = None  # The tick of the last membership change.
+        self._is_founding = True  # So far, only the initial peers have started.
         self._is_in_use = False
         self._peers = WaitTracker(context.scenario, context.presence)
         self._roster_size = len(context.presence.roster)
         self._outages = Outages(context, self._had_time)
         self._short = ShortTimeouts(context, self._is_served)
         self._wait: Wait | None = None
-        self._is_silent = False  # the last operation timed out after an outage
+        self._is_silent = False  # The last operation timed out after an outage.
         self._answers = self._timeouts = 0
-        self._has_news = False  # about `_wait`
+        self._has_news = False  # Whether `_wait` has to be computed again.
 
     def on_event(self, event: AnyEvent) -> None:
         if type(event) is OperationStarted:
@@ -171,7 +171,8 @@ class Progress(Property):
     def _find_wait(self) -> Wait | None:
         peers = self._peers
         wait = peers.wait(self.context.obstacles)
-        if wait is None and self._is_silent and peers.crashed:  # rules 7 report no waits
+        # Under rules 7 the store reports no waits.
+        if wait is None and self._is_silent and peers.crashed:
             return peers.wait_for(sorted(peers.crashed), "outage")
         return wait
 
@@ -200,7 +201,7 @@ class Progress(Property):
         return self._outages.may_wait
 
     def _ticks_needed(self, operation: OperationStarted) -> int:
-        """Return the ticks that its rounds may take without a rival."""
+        """Return how many ticks the rounds of `operation` may take without a competing writer."""
         context = self.context
         ends = (one.cleared for one in context.obstacles)
         busy = max(self._written.get(operation.key, 0), self._changed or 0, *ends)
@@ -223,7 +224,7 @@ class Progress(Property):
         return writers
 
     def _reachable(self, operation: OperationStarted) -> list[int]:
-        """Return the replicas with no obstacle between them and the coordinator since the start."""
+        """Return the replicas with a fault-free link to the coordinator since `operation` began."""
         obstacles = [one for one in self.context.obstacles if one.cleared > operation.tick]
         return [
             replica
@@ -232,7 +233,7 @@ class Progress(Property):
         ]
 
     def _is_settled(self, tick: int) -> bool:
-        """Return whether all lists are right, and the last hand-over had its time before `tick`."""
+        """Return whether all member lists are right and the last hand-over could end by `tick`."""
         running = self.context.presence.running
         return self._are_lists_right() and self._had_time(self._changed, tick, running)
 
@@ -241,9 +242,9 @@ class Progress(Property):
         return not membership.leaving.any() and {*rings.numbers} == {rings.expected}
 
     def _is_served(self, tick: int) -> bool:
-        """Return whether the store is settled since `tick`, and waits for no peer.
+        """Return whether the store has been able to answer since `tick`, and waits for no peer.
 
-        Unlike for `_is_settled`, a delay only stretches the time of a hand-over.
+        Unlike in `_is_settled`, a delay fault does not block a hand-over, but only makes it longer.
         """
         if self._wait or self._outages.may_wait or not self._are_lists_right():
             return False
@@ -256,9 +257,10 @@ class Progress(Property):
         return last < tick and context.deadline(int(last), context.limits.handover) <= tick
 
     def _had_time(self, since: int | None, tick: int, running: Collection[int]) -> bool:
-        """Return whether a hand-over (None: none) among these peers had its time before `tick`.
+        """Return whether a hand-over that began in tick `since` had time to finish by `tick`.
 
-        Obstacles hold it up, unless a peer can relay all its messages.
+        Faults suspend a hand-over, unless one of the `running` peers can relay all its messages. If
+        `since` is None, there was no hand-over and the result is True.
         """
         if since is None:
             return True
@@ -274,7 +276,7 @@ class Progress(Property):
         )
 
     def _has_relay(self, since: int, running: Collection[int]) -> bool:
-        """Return whether a peer has had no obstacle between it and any other one `since` a tick."""
+        """Return whether some peer's links to all others have been fault-free from tick `since`."""
         obstacles = [one for one in self.context.obstacles if one.cleared > since]
         peers = sorted(running)
         return 2 < len(peers) <= _MAX_RELAYING and any(

@@ -1,4 +1,4 @@
-"""Base classes of properties, their verdicts, and what they can read."""
+"""The base classes of properties, their `Verdict`, and the run state that they can read."""
 
 from collections.abc import Collection
 from math import ceil
@@ -30,61 +30,63 @@ from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.protocol.store.stabilisation import OFFER_RETRY_TICKS, SWEEP_TICKS, UNDECIDED_TICKS
 from ringscope.scenario import Scenario
 
-#: `open`: not decided yet, because recovery has time left.
+#: "open" means undecided, for example because the peers still have time to recover.
 PropertyStatus: TypeAlias = Literal["holds", "open", "violated"]
 
-#: Events after which recovery starts again.
+#: The events that restart the recovery time: changes of peers and of faults.
 DISTURBANCES: tuple[type[Any], ...] = (
     PeerStarted, PeerFailed, PeerLeaving, PeerLeft, FaultBegan, FaultStruck, FaultEnded,
 )  # fmt: skip
 
 
-#: What is wrong or undecided; empty if nothing is.  The comments say what `peers` are then.
+#: The type of problem that a verdict reports, or "" for none. Most comments say what
+#: `Verdict.peers` contains for that type.
 VerdictKind: TypeAlias = Literal[
     "",
-    "outside",  # the run has left the assumptions of the peers
-    "unchecked",  # open, because the run has not put the property to the test
+    "outside",  # the run has broken the node's declared assumptions
+    "unchecked",  # no peers; nothing in the run has tested the property
     "misplaced",
-    "missing-write",  # whose disks have it; none: it may yet come back without them
+    "missing-write",  # the peers whose disks have the write, if any
     "lost-write",
-    "wrong-answer",  # who gave it
+    "wrong-answer",  # the peer that answered
     "too-hard",
     "workload-error",
     "unlisted",  # an observer, and a live member that it does not list
     "still-listed",  # an observer, and a peer that it lists although that is no member
     "no-group",
-    "outsider",  # who has not joined
-    "different-lists",  # two whose lists differ
+    "outsider",  # the peer that has not joined
+    "different-lists",  # two peers whose lists differ
     "removed-alive",  # an observer, and the live member that it removed
     "timeout",  # the coordinator
     "never-answered",  # the coordinator; a timeout in a run in which no client got any answer
     "waiting-client",  # the coordinator
-    "wait",  # for whom the store waits
-    "exception",  # who raised it
+    "wait",  # the peers that the store waits for
+    "exception",  # the peer that raised it
     "false-claim",
-    "relapse",  # a condition `eventually_always` was true, and has become false again
+    "relapse",  # no peers; an `eventually_always` condition has become false again
     "copies-differ",
 ]
 
 
 class Verdict(NamedTuple):
-    """The status of a property with a sentence about the reason.
+    """The status of a property, with the reason.
 
-    The sentence is for people.  Programs read the other fields.
-
-    key, transaction: a key and an operation that show it, if any.
-    peers: those that it is about; see `VerdictKind`.
-    claim: the sentence of the author's claim that is false, as in `Claim.text`.
-    place: the `file:line` of an exception.
-    brief: a shorter sentence, if `text` quotes an exception or gives `advice`; else empty.
-    advice: what ends a wait of the store for peers, or else the `needed_timeout`, in a sentence.
-    For *eventually*, the warning about a plain condition that has become false again.
-    checked: how many cases, such as answers or lists, it rests on; 0 if it is `unchecked`.
-    None: the monitor asks `Property.cases`.
-    needed_timeout: the `OPERATION_TIMEOUT` that leaves time for the rounds of operations which
-    have timed out for want of it; see `ShortTimeouts`.
-    unchanged: the sentences of the invariants that were never at stake.
-    deadline: if it is open, the last tick that recovery may take; None if there is no such limit.
+    Attributes:
+        standing: The status: "holds", "open" or "violated".
+        text: The reason, for people. Programs should read the other fields.
+        key: A key that shows the problem, if any.
+        peers: The peers that the verdict is about. Their roles depend on `kind`.
+        transaction: The number of an operation that shows the problem, if any.
+        claim: The text of the user's invariant or liveness condition that is false.
+        place: The `file:line` of an exception.
+        brief: A shorter `text`, if that quotes an exception or gives advice. Otherwise empty.
+        advice: A sentence on how to end the store's wait for peers, or on `needed_timeout`. For
+            `eventually`, it is the warning about a plain condition that has become false again.
+        checked: How many cases, such as answers or lists, were checked. If it is None, the monitor
+            fills it in from `Property.cases`.
+        needed_timeout: The `OPERATION_TIMEOUT` to set, if operations had too little time.
+        unchanged: The texts of the invariants that were not exercised: their inputs never changed.
+        deadline: For an open verdict, the last tick that recovery may take, or None for no limit.
     """
 
     standing: PropertyStatus
@@ -103,7 +105,10 @@ class Verdict(NamedTuple):
     deadline: int | None = None
 
     def with_deadline(self, now: int, deadline: int) -> "Verdict":
-        """Return the verdict after tick `now` on this problem, which may last until `deadline`."""
+        """Return a copy that is "open" if `now <= deadline` and "violated" otherwise.
+
+        A sentence about the deadline is appended to its text.
+        """
         if now <= deadline:
             text = f"{self.text} Recovery has time until tick {deadline}."
             return self._replace(standing="open", text=text, deadline=deadline)
@@ -127,30 +132,31 @@ class DueRecord(NamedTuple):
 
 
 def holds(checked: int, text: str) -> Verdict:
-    """Return the verdict that a property holds; `text` says that it was `checked` so often."""
+    """Return a verdict that the property holds in all `checked` cases, with `text` as reason."""
     assert checked > 0
     return Verdict("holds", text, checked=checked)
 
 
 def unchecked(text: str) -> Verdict:
-    """Return the verdict that a run has not put a property to the test; `text` says what lacks."""
+    """Return an open verdict for a property that the run has not tested. `text` says why not."""
     return Verdict("open", text, kind="unchecked", checked=0)
 
 
-#: Why a property of users' code is not checked until they `have_acted`.
+#: The reason why a property is unchecked while the user's code has done nothing.
 IDLE = "No peer has sent a message, answered a client or changed a variable since its start."
-#: Why a property that `needs_sense` is not checked.
+#: The reason why a property is unchecked while `answers_are_empty` is true.
 EMPTY_ANSWERS = "no right answer has shown anything that a client wrote"
 
 
 class RecoveryLimits(NamedTuple):
-    """Ticks that the protocols have to recover.
+    """How many ticks the protocols may take to recover.
 
-    members: from the last disturbance until all member lists are right.
-    copies: from the last disturbance until all copies are in their places.
-    write: from a write until its copies are in their places.
-    handover: from the last change of a member list until the new replica sets answer.
-    hops: most messages, one after the other, that a recovery needs.
+    Attributes:
+        members: From the last fault or change of peers until all member lists are correct.
+        copies: From the last fault or change of peers until all copies are at their replicas.
+        write: From a write until its copies are at their replicas.
+        handover: From the last change of a member list until the new replica sets answer.
+        hops: The length of the longest chain of messages that a recovery needs (not in ticks).
     """
 
     members: int
@@ -161,20 +167,18 @@ class RecoveryLimits(NamedTuple):
 
 
 def recovery_limits(scenario: Scenario) -> RecoveryLimits:
-    """Return the limits for the cluster of `scenario`.
+    """Return how long the protocols may take to recover in the cluster of `scenario`.
 
-    They are generous: a violation should mean that something is wrong, not that a few messages
-    were lost.
+    The limits are generous, so that a violation points to a bug and not to a few lost messages.
+    They allow for these steps:
 
-    Member lists: the last heartbeat of a crashed peer spreads, then `T_CLEANUP` passes.  Or a join
-    request is repeated (four attempts), or the sides of a healed partition find each other when a
-    peer contacts members that it had removed (two attempts).
-    Copies: when all peers have the same ring, an offer is sent and repeated three times; the
-    youngest copies follow a little later.
-    Writes: a lost copy is found when replicas compare digests, one and three sweeps after the
-    write; then it is offered.
-    Hand-over: the offers, after waiting up to `T_CLEANUP` for a silent peer.
-    Hops: news spread, and joining, digests, offer and transfer take a round trip each.
+    - `members`: A crashed peer's last heartbeat spreads, and `T_CLEANUP` passes. In addition, a
+      join request is sent four times, or peers try twice to reconnect after a partition.
+    - `copies`: Once all peers have the same ring, an offer of copies is sent four times. The newest
+      copies follow a little later.
+    - `write`: Replicas compare digests one and three sweeps after a write, and offer a lost copy.
+    - `handover`: The peers wait up to `T_CLEANUP` for a silent peer, and then send the offers.
+    - `hops`: Gossip spreads. Joining, digests, offer and transfer then take one round trip each.
     """
     spread = PROTOCOLS[scenario.membership].spread(scenario.peers)
     members = scenario.t_cleanup + spread + max(4 * JOIN_RETRY_TICKS, 2 * RECONNECT_TICKS)
@@ -185,12 +189,13 @@ def recovery_limits(scenario: Scenario) -> RecoveryLimits:
 
 
 class Disturbances:
-    """What faults have done to a run so far, and which peers are up.
+    """Records the faults of a run so far, and which peers are up.
 
-    obstacles: all so far, in the order in which they began.
-    unstruck: the faults that have met no message, or whose clock nobody has read.  They disturb
-    nothing.
-    last_disturbance: tick of the last event in `DISTURBANCES`, except for those of such faults.
+    Attributes:
+        obstacles: All faults that have blocked or delayed messages, in the order of their starts.
+        unstruck: The faults that have had no effect so far, because they have matched no message or
+            nobody has read their skewed clock.
+        last_disturbance: The tick of the last `DISTURBANCES` event, ignoring faults without effect.
     """
 
     def __init__(self, scenario: Scenario) -> None:
@@ -202,7 +207,7 @@ class Disturbances:
         self.last_disturbance = 0
 
     def on_disturbance(self, event: AnyEvent) -> None:
-        """Process an event in `DISTURBANCES`."""
+        """Record that a peer started or stopped, or that a fault began, took effect or ended."""
         self.presence.on_event(event)
         self.incidents.on_event(event)
         struck = None
@@ -221,12 +226,12 @@ class Disturbances:
             self.obstacles.append(found)
 
     def faults_in_force(self, first: int, last: int) -> list[Incident]:
-        """Return the faults that were active in these ticks, except those that never struck."""
+        """Return the faults active in ticks `first` to `last`, except those without any effect."""
         active = self.incidents.faults_during(first, last)
         return [one for one in active if one.action not in self.unstruck]
 
     def too_many_down(self) -> str:
-        """Return a clause on the peers that are down, if more than the node `tolerates`."""
+        """Return a clause like "peer 2 is down" if more peers are down than tolerated, else ""."""
         presence, claim = self.presence, self.scenario.capabilities.recovery
         down = sorted(presence.down)
         if len(down) <= claim.may_be_down(len(presence.lives)) or not down:
@@ -238,14 +243,15 @@ class Disturbances:
 
 
 class PropertyContext(Disturbances):
-    """The state of a run that all properties can read. It has processed an event before they do.
+    """The state of a run that all properties share. It processes each event before they do.
 
-    membership: the member list of each peer.
-    have_acted: users' code has done something after its start: it has sent a message, answered a
-    client, or changed a variable or a copy.
-    has_shown_write: a right answer has shown what a client had written.
-    has_missed_write: an answer was wrong, or a read has shown nothing of what was written.
-    changed_keys: keys whose copies or replica sets may have changed in this tick.
+    Attributes:
+        membership: The member list of each peer.
+        have_acted: Whether the user's code has sent a message, answered a client, or changed a
+            variable or a copy since its start.
+        has_shown_write: Whether a correct answer has reflected something that a client wrote.
+        has_missed_write: Whether an answer was wrong, or a read showed none of the written data.
+        changed_keys: The keys whose copies or replica sets may have changed in this tick.
     """
 
     def __init__(
@@ -259,23 +265,25 @@ class PropertyContext(Disturbances):
 
     @property
     def answers_are_empty(self) -> bool:
-        """Whether the clients' answers so far may be those of a node that answers nonsense.
+        """Whether some answer was wrong or missed a write, and no answer has shown written data.
 
-        Such a node is prompt and raises nothing, which proves no more than idleness does.  One
-        right value is enough, so a store that gives up consistency still shows its progress.
+        The node may then be answering nonsense, so its quick answers and lack of exceptions prove
+        nothing. One correct value makes this False, so that an inconsistent store can still show
+        progress.
         """
         return self.has_missed_write and not self.has_shown_write
 
     @property
     def lists_are_idle(self) -> bool:
-        """Whether users' code keeps the member lists, and has not acted; see `have_acted`."""
+        """Whether the user's code is responsible for the member lists, but has done nothing yet."""
         return self.scenario.membership == "NODE" and not self.have_acted
 
     def deadline(self, start: int, ticks: int) -> int:
-        """Return the last tick of a recovery from `start` that has `ticks` on a sound network.
+        """Return the last tick allowed for a recovery that begins in tick `start`.
 
-        It begins when the late messages of past faults have arrived.  Active faults add their delay
-        to each hop, and their loss makes round trips need more attempts.
+        `ticks` is the time allowed on a fault-free network. It starts once the delayed messages of
+        past faults have arrived. Active delays extend it for each hop, and active message loss
+        extends it by the expected number of attempts per round trip.
         """
         active = [one for one in self.obstacles if one.incident.ended is None]
         late = [int(one.cleared) for one in self.obstacles if one.delay and one not in active]
@@ -285,12 +293,18 @@ class PropertyContext(Disturbances):
 
 
 class Property:
-    """A rule that every run is checked against; the first line of the docstring states it.
+    """Base class of the rules that a run is checked against.
 
-    events: types that it receives.  It is judged after each tick with such an event, and also after
-    tick `open_until` if it `looks_again`, or is open for another reason than being unchecked.
-    unit: what its `cases` are.  needs_sense: it is not checked while `answers_are_empty`.
-    cures: if its last verdict waits for peers, what ends that.
+    The first line of a subclass's docstring states the rule and is shown to users. The monitor
+    calls `judge` after each tick in which the property has received an event.
+
+    Attributes:
+        events: The event types that `on_event` receives.
+        unit: The noun for the cases that `cases` counts, such as "key".
+        needs_sense: Whether it counts as unchecked while `context.answers_are_empty` is true.
+        open_until: If the verdict is open (but not unchecked), or if `looks_again` is set, then
+            `judge` is called again once this tick has passed, even without an event.
+        cures: Suggested fixes, if the last verdict says that the store is waiting for peers.
     """
 
     name: ClassVar[str]
@@ -306,31 +320,32 @@ class Property:
         cls.name = cls.__name__.lower()
         cls.rule = (cls.__doc__ or "").partition("\n")[0]
         link_method_names(cls, old="see", new="on_event")
-        if "judge" in vars(cls) and "can_wait" not in vars(cls):  # that was said of another `judge`
+        # An inherited `can_wait` describes the parent's `judge`, so it is reset.
+        if "judge" in vars(cls) and "can_wait" not in vars(cls):
             cls.can_wait = Property.can_wait  # type: ignore[method-assign]
 
     def __init__(self, context: PropertyContext) -> None:
-        self.context = self.evidence = context  # `evidence`: its name in release 0.6
+        self.context = self.evidence = context  # `evidence` is the name from release 0.6.
 
     def cases(self, now: int) -> int | None:
-        """Return how many cases it has looked at up to tick `now`, right or wrong, if it counts."""
+        """Return how many cases were checked up to tick `now`, or None if they are not counted."""
         return None
 
     def due_record(self, now: int) -> DueRecord | None:
-        """Return whether the property was due up to tick `now`; None if it does not track that."""
+        """Return whether a recovery deadline was reached by tick `now`, or None if not tracked."""
         return None
 
     def on_event(self, event: AnyEvent) -> None:
-        """Process `event`."""
+        """Update the property's state with an event of one of the types in `events`."""
 
     def judge(self, now: int) -> Verdict:
         """Return the verdict after tick `now`."""
         raise NotImplementedError
 
     def can_wait(self) -> bool:
-        """Return whether `judge` would find no violation now, and would remember nothing.
+        """Return whether `judge` can be skipped now: it would find no violation and store nothing.
 
-        Where only the end of a run and its violations matter, the property is then not judged.
+        The monitor uses this when only violations and the final verdict matter.
         """
         return False
 
@@ -341,22 +356,23 @@ link_method_names(Property, old="see", new="on_event")
 class LivenessProperty(Property):
     """A property that may not hold for a while, until a deadline.
 
-    since: the tick since which it has not held; None if it holds.
+    Attributes:
+        since: The tick in which the property became false, or None while it holds.
     """
 
     events = DISTURBANCES
     since: int | None = None
 
     def find_problem(self, now: int) -> Verdict | None:
-        """Return an open verdict about what is wrong now; None if nothing is."""
+        """Return an open verdict that describes the current problem, or None if there is none."""
         raise NotImplementedError
 
     def judge_sound(self) -> Verdict:
-        """Return the verdict for when nothing is wrong."""
+        """Return the verdict for the case that `find_problem` has found no problem."""
         raise NotImplementedError
 
     def deadline(self, since: int) -> int:
-        """Return the last tick in which a problem that began in `since` counts as open."""
+        """Return the last tick in which a problem that began in tick `since` is not a violation."""
         context = self.context
         return context.deadline(max(context.last_disturbance, since), context.limits.members)
 

@@ -1,9 +1,9 @@
-"""Check durability and convergence by what clients read, wherever a user's node keeps its data.
+"""Check durability and convergence from what clients read, wherever a user's node keeps its data.
 
-The copies in `store` do not decide every case.  A node may keep its values in another attribute,
-and a write that is in no `store` may still be on a disk.  But if every peer answers a read without
-the write, long after the last fault, then the write is lost.  And if two peers then give different
-answers, their copies differ.
+Looking at each node's `store` attribute is not always enough. A node may keep its values in another
+attribute, and a write that is in no `store` may still be on a disk. But if every peer answers a
+read without the write, long after the last fault, then the write is lost. And if two peers then
+give different answers, their copies differ.
 """
 
 from collections import defaultdict
@@ -27,7 +27,7 @@ from ringscope.phrasing import were_checked
 
 @dataclass
 class _Write:
-    """A write of `value`, which is None for a delete; `ended` is infinite without an answer."""
+    """A client's write. `value` is None for a delete, and `ended` is infinite until it succeeds."""
 
     value: str | None
     started: int
@@ -36,13 +36,13 @@ class _Write:
 
 @dataclass
 class _Key:
-    """What clients have seen of one key.
+    """The writes and reads of one key, as clients have seen them.
 
     Attributes:
         writes: By transaction, the writes that were not refused.
         newest: The acknowledged write that began last.
-        read_at: The last tick in which a read began that showed `newest` or a later write.
-        lacking: The peers that have answered a read without it since then, in this calm period.
+        read_at: The start tick of the last read that returned `newest` or a later write.
+        lacking: The peers whose reads have missed `newest` since then, in this fault-free period.
     """
 
     writes: dict[int, _Write] = field(default_factory=dict)
@@ -58,8 +58,8 @@ class Durability(store.Durability, CalmProperty):
         super().__init__(context)
         self._keys: dict[str, _Key] = defaultdict(_Key)
         self._started: dict[int, int] = {}  # by transaction, the tick
-        self._last_stop = 0  # the last tick in which a peer crashed or left
-        self._calm_of_reads = -1  # the calm period that each `_Key.lacking` belongs to
+        self._last_stop = 0  # The last tick in which a peer crashed or left.
+        self._calm_of_reads = -1  # The start of the fault-free period of `_Key.lacking`.
         self._lost: Verdict | None = None
 
     def on_event(self, event: AnyEvent) -> None:
@@ -116,7 +116,7 @@ class Durability(store.Durability, CalmProperty):
         ends = [write.ended for write in key.writes.values() if write.value == value]
         if any(ended >= newest.started for ended in ends):
             key.read_at, key.lacking = started, set()
-        # A value that nobody has written may have been computed, so it shows nothing.
+        # A value that no client has written may have been computed, so it proves nothing.
         elif (ends or value is None) and started >= self.due_from(int(newest.ended)):
             self._on_missing(event, key, newest)
 
@@ -140,7 +140,7 @@ class Durability(store.Durability, CalmProperty):
 class Convergence(convergence.Convergence):
     """When faults and writes have been over for long enough, all copies of a key are equal.
 
-    Reads decide only for a node that has never put a key into its `store`.
+    If the node has never put a key into its `store`, the answers to reads are compared instead.
     """
 
     def __init__(self, context: PropertyContext) -> None:
@@ -148,7 +148,8 @@ class Convergence(convergence.Convergence):
         self._has_copies = False
         self._reads: dict[int, int] = {}  # by transaction, the tick in which it began
         self._written: dict[str, int] = {}  # by key, the last tick in which a write began or ended
-        self._last_answers: dict[str, tuple[int, OperationEnded]] = {}  # with the read's start
+        # By key, the start tick and the end event of the last read after the recovery time.
+        self._last_answers: dict[str, tuple[int, OperationEnded]] = {}
         self._agreed: set[str] = set()  # the keys for which two peers have given the same answer
         self._disagreement: Verdict | None = None
 

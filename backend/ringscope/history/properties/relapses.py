@@ -1,11 +1,11 @@
-"""Member lists and copies of users' nodes have to become right, and then stay right.
+"""Require that the member lists and copies of a user's node become correct and then stay correct.
 
-If every new mistake got a new time to recover, a node that lists a crashed peer again every 40
-ticks would pass for ever.  So only faults, changes of peers and operations restart that time, and a
-mistake after it is over (a *relapse*) is a violation that stays.
+If each new error restarted the recovery time, a node that lists a crashed peer again every 40 ticks
+would pass forever. So only faults, changes of peers and operations restart that time. An error that
+appears after the recovery time is called a *relapse*, and is a permanent violation.
 
-No protocol can keep its lists right across a cut, so they are not due while one is in the way.
-Loss and delay only extend the deadline.
+No protocol can keep its lists correct across a partition, so there is no deadline while a fault
+blocks the peers involved. Message loss and delay only extend the deadline.
 """
 
 from collections.abc import Collection
@@ -33,7 +33,7 @@ from ringscope.history.properties.property import (
 
 
 def describe_relapse(now: int, since: int) -> str:
-    """Return the sentence for a relapse in tick `now`, after a quiet time from tick `since`."""
+    """Return a sentence on a problem that returned in tick `now`, with no cause after `since`."""
     return (
         f"This went wrong again at tick {now}, although there has been no fault or other cause "
         f"since tick {since}."
@@ -41,19 +41,19 @@ def describe_relapse(now: int, since: int) -> str:
 
 
 class KeyChanges:
-    """Tracks when the copies of each key last had a good reason to change.
+    """Tracks when the copies of each key last had a valid reason to change.
 
-    The reasons are an operation on the key, a value that the key has never had, and a change of a
-    member list, which may move the key.
+    The valid reasons are an operation on the key, a value that the key has never had, and a change
+    of a member list, which may move the key.
     """
 
     def __init__(self) -> None:
         self._last_by_key: dict[str, int] = {}
         self._last_list_change = 0
-        self._seen: set[tuple[str, str | None]] = set()  # keys and values; None is no copy
+        self._seen: set[tuple[str, str | None]] = set()  # (key, value), with None for no copy
 
     def on_event(self, event: AnyEvent) -> None:
-        """Process `event`."""
+        """Record the tick of `event` if it gives the copies of a key a reason to change."""
         match event:
             case OperationStarted() | OperationEnded():
                 self._last_by_key[event.key] = event.tick
@@ -69,22 +69,25 @@ class KeyChanges:
                 pass
 
     def last_change(self, key: str) -> int:
-        """Return the tick of the last reason for `key`."""
+        """Return the last tick in which the copies of `key` had a valid reason to change."""
         return max(self._last_by_key.get(key, 0), self._last_list_change)
 
 
 class _StaysTrue(LivenessProperty):
-    """Adds the rules of this module to a property of the built-in store."""
+    """Adds the rules of this module to a property of the built-in store.
+
+    If the property fails again after the recovery time without a cause, it stays violated.
+    """
 
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
         self._patience = recovery_ticks(context.scenario)
-        self._settled_at = -1  # the last tick in which everything was found to be right
-        self._subject: object = None  # what the last problem was about
+        self._settled_at = -1  # The last tick in which the nodes were found to have recovered.
+        self._subject: object = None  # The kind, key and peers of the last problem.
         self._relapse: Verdict | None = None
 
     def is_settled(self) -> bool:
-        """Return whether the nodes have recovered; it is called only if there is no problem."""
+        """Return whether the nodes have fully recovered. Called only if there is no problem."""
         return True
 
     def quiet_since(self, problem: Verdict) -> int:
@@ -92,7 +95,7 @@ class _StaysTrue(LivenessProperty):
         return find_calm_start(self.context)
 
     def peers_of(self, problem: Verdict) -> Collection[int]:
-        """Return the peers that have to communicate to fix `problem`; empty if any may have to."""
+        """Return the peers that must communicate to fix `problem`, or () if that is unknown."""
         return problem.peers if problem.kind in ("unlisted", "still-listed") else ()
 
     def due_record(self, now: int) -> DueRecord:
@@ -111,7 +114,7 @@ class _StaysTrue(LivenessProperty):
                 self._settled_at = now
             return self.judge_sound()
         subject = problem.kind, problem.key, problem.peers
-        # Under a fault, one brief mistake may follow another, so each gets its own time.
+        # Under a fault, brief errors may follow each other, so each gets its own deadline.
         if self.since is None or (subject != self._subject and self._active_obstacles()):
             self.since = now
         self._subject = subject
@@ -164,8 +167,9 @@ class _StaysTrue(LivenessProperty):
 
 class _ListsStayTrue(_StaysTrue):
     def is_settled(self) -> bool:
-        # The built-in gossip is random, and its mistakes are not those of the node.  And lists that
-        # agree on a crashed peer have not recovered yet: they will differ while they remove it.
+        # The built-in gossip is random, and the node is not to blame for its errors. Lists that all
+        # still contain a crashed peer have not recovered, since they will differ while they remove
+        # it.
         rings = self.context.membership.rings()
         are_complete = all(number == rings.expected for number in rings.numbers)
         return are_complete and self.context.scenario.membership == "NODE"
@@ -205,8 +209,8 @@ class Replicas(store.Replicas, _StaysTrue):
         return {*copies.held.get(problem.key, ()), *copies.replica_set(problem.key)}
 
     def _newest_holders(self, key: str) -> set[int]:
-        # An entry in which no written value is recognised gets a version of its own at each peer,
-        # so only the contents say whether two copies are the same.
+        # A store entry that contains no known written value gets a different version at each peer,
+        # so we compare the contents instead.
         values = self._values[key]
         newest = {values[peer] for peer in super()._newest_holders(key)}
         return {peer for peer in self.context.copies.held[key] if values[peer] in newest}

@@ -1,7 +1,7 @@
-"""Operations on the store whose `OPERATION_TIMEOUT` left no time for their rounds.
+"""Find operations of the store that timed out only because `OPERATION_TIMEOUT` was too short.
 
-The time that is needed is derived, and not tried out, so that a run knows it while it plays.  It is
-named only for an operation that nothing but delays could have held up in all that time.
+The required timeout is calculated instead of found by trial runs, so that it is available during
+the run. It is reported only if nothing but delays could have held up the operation in that time.
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -16,19 +16,24 @@ from ringscope.history.properties.obstacles import Obstacle, find_obstacle
 from ringscope.history.properties.property import PropertyContext
 from ringscope.phrasing import pluralize
 
-#: A query, another one if a version was too old or a promise is left, and the write or repair.
+#: The rounds are a query, a second query after an old version or a leftover promise, and the write
+#: or repair.
 _MOST_ROUNDS = 3
 _TICKS_PER_ROUND = 2
 
 
 class ShortTimeouts:
-    """Finds the timeout that leaves the operations which timed out the time for their rounds.
+    """Calculates the `OPERATION_TIMEOUT` that the timed-out operations would have needed.
 
-    That is enough for an operation that has its key to itself.  For rivals no time is known to be:
-    a lease is over before a late write arrives, so a newer writer may reject that for good.
+    The result is sufficient for an operation without concurrent writers. With concurrent writers no
+    timeout is known to suffice: a lease expires before a delayed write arrives, so a newer writer
+    may cause that write to be rejected permanently.
 
-    is_served: returns whether the store has had no reason to wait since a tick.
-    needed: that timeout; None: none of them is known to have lacked only time.
+    Args:
+        is_served: Returns whether the store has been able to answer since the given tick.
+
+    Attributes:
+        needed: The required timeout in ticks, or None if no operation is known to have needed more.
     """
 
     def __init__(self, context: PropertyContext, is_served: Callable[[int], bool]) -> None:
@@ -40,20 +45,20 @@ class ShortTimeouts:
         self._count, self._has_rivals = 0, False
 
     def on_writer(self, operation: OperationStarted) -> None:
-        """Note the start of an operation that writes."""
+        """Record the start of a write, which may compete with other operations on its key."""
         self._writers[operation.key] = (*self._writers.get(operation.key, ())[-1:], operation)
 
     def on_timeout(self, operation: OperationStarted) -> None:
-        """Watch an operation until the time is over that it would have needed."""
+        """Queue a timed-out operation. `update` later decides whether it only needed more time."""
         heappush(self._watched, (0, operation.transaction, operation))
 
     @property
     def due(self) -> int | None:
-        """The tick after which `update` has to be called next, if any."""
+        """The next tick in which `update` has to be called, or None if no operation is queued."""
         return self._watched[0][0] if self._watched else None
 
     def update(self, now: int) -> None:
-        """Decide on the operations whose time is over after tick `now`."""
+        """Examine the queued timeouts that can be decided by tick `now`, and update `needed`."""
         while self._watched and self._watched[0][0] <= now:
             _, transaction, operation = heappop(self._watched)
             if later := self._decide(operation, now):
@@ -61,7 +66,7 @@ class ShortTimeouts:
 
     @property
     def advice(self) -> str:
-        """A sentence that names `needed`; empty if there is none."""
+        """A sentence that recommends the `needed` timeout, or "" if there is none."""
         if self.needed is None:
             return ""
         timeout = self._context.scenario.operation_timeout
@@ -72,7 +77,10 @@ class ShortTimeouts:
         )
 
     def _decide(self, operation: OperationStarted, now: int) -> int | None:
-        """Count an operation if it lacked time, or return the tick that will tell."""
+        """Update `needed` if `operation` only needed more time.
+
+        Returns the tick in which to try again if that cannot be decided yet, and None otherwise.
+        """
         scenario, writers = self._context.scenario, self._writers.get(operation.key, ())
         is_delayed = any(one.delay and one.cleared > operation.tick for one in self._obstacles())
         if not is_delayed and scenario.operation_timeout >= _TICKS_PER_ROUND * _MOST_ROUNDS:
@@ -94,9 +102,9 @@ class ShortTimeouts:
         return operation.tick < self._end(writer, _MOST_ROUNDS, awaits_all=True) < inf
 
     def _end(self, operation: OperationStarted, rounds: int, awaits_all: bool = False) -> float:
-        """Return the tick by which so many rounds are over; infinite if a quorum may stay silent.
+        """Return the tick by which `rounds` rounds are over, or infinity if a quorum may not reply.
 
-        awaits_all: a round lasts until all replicas that can be reached have replied.
+        With `awaits_all`, a round lasts until all reachable replicas have replied.
         """
         obstacles = [one for one in self._obstacles() if one.cleared > operation.tick]
         first, coordinator = operation.tick, operation.coordinator
@@ -123,7 +131,10 @@ class ShortTimeouts:
         return tick
 
     def _obstacles(self) -> Iterator[Obstacle]:
-        """Yield those of the store, even if they have met no message: with more time they may."""
+        """Yield the obstacles that can affect the store's messages.
+
+        This includes faults that have matched no message, since they might with a longer timeout.
+        """
         kinds = self._context.scenario.capabilities.messages or ()
         for one in self._context.incidents.faults[len(self._found) :]:
             meets_store = not isinstance(one.fault, MessageFault) or one.fault.message in kinds
@@ -132,7 +143,7 @@ class ShortTimeouts:
 
     @property
     def _has_past(self) -> bool:
-        """Whether anything but delays has happened, which may have left versions to overcome."""
+        """Whether an incident other than a delay or a first join may have left stale versions."""
         delays = {one.incident for one in self._obstacles() if one.delay}
         return any(
             one not in delays and not (one.kind == "joined" and one.action is None)
@@ -141,14 +152,17 @@ class ShortTimeouts:
 
 
 def _after(obstacles: Sequence[Obstacle], first: int, last: float) -> float:
-    """Return the tick by which they let go what meets them between two ticks; infinite: never."""
+    """Return the tick by which `obstacles` release all messages sent in ticks `first` to `last`.
+
+    The result is infinite if an obstacle may block or lose a message.
+    """
     met, moments = [], [last]
     for one in obstacles:
         if one.began <= last:
             if last == inf or not one.delay:
                 return inf
             met.append(one)
-            # What meets a long delay in its last tick may be later than what comes after it.
+            # A message sent in the last tick of a long delay may arrive after later messages.
             if (end := one.incident.ended) is not None and first < end <= last:
                 moments.append(end - 1)
     latest = last

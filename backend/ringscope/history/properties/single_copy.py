@@ -1,7 +1,7 @@
-"""Calls on a single copy of a key, which linearizability is checked against.
+"""Client calls on a key, and their effect on a single copy, for the linearizability check.
 
-Their meaning is the model `workloads.Store`.  That repeats on purpose what `actions.operations`
-declares for the store: if both read the same table, a mistake in it would pass the check.
+The effects come from the model `workloads.Store`. That model deliberately duplicates
+`actions.operations`, which the store uses. If both shared a table, a bug in it would go unnoticed.
 """
 
 from collections.abc import Mapping
@@ -18,16 +18,17 @@ from ringscope.workloads.shipped import Store
 from ringscope.workloads.workload import Operation, RefusedError
 
 STORE_MODEL = DeclaredWorkload(Store, ())
-#: These ask only whether the key exists, and write what the client has sent.  A contradiction
-#: among them gets a sentence of its own; for other kinds, the model's answer is quoted.
+#: The *plain* kinds only test whether the key exists, and write the client's value unchanged. Their
+#: contradictions get a specific explanation. For other kinds, the model's answer is quoted.
 _PLAIN_KINDS = ("create", "read", "update", "delete")
 
 
 class CallRule(msgspec.Struct, frozen=True, gc=False):
-    """What a kind of operation does to a single copy: it `reads`, `stores` or `deletes`.
+    """Describes whether a kind of operation reads, stores or deletes a single copy of a key.
 
-    exists: whether the key has to exist, or to be absent.
-    is_plain: that is all its meaning; otherwise only `reads` is known.
+    Attributes:
+        exists: True if the key must exist for the operation to succeed, False if it must be absent.
+        is_plain: Whether these fields describe the operation fully. If not, only `reads` is valid.
     """
 
     exists: bool
@@ -57,17 +58,18 @@ class _CallRules(dict[str, CallRule]):
         return self[kind]
 
 
-#: By kind, as the model shows them; an unknown one raises `ValueError`.
+#: The rule for each kind, found by running the model. An unknown kind raises `ValueError`.
 CALL_RULES: Mapping[str, CallRule] = _CallRules()
 
 
 class Call(msgspec.Struct, frozen=True, gc=False):
     """An operation on a key, as its client sees it.
 
-    client: its coordinator.
-    value: that of a write, or the result of a successful read.
-    started, ended: ticks; `ended` and `outcome` are None while it runs.
-    of_workload: if a workload judges it instead of this model, all that is known of its kind.
+    Attributes:
+        client: The peer that coordinates the operation.
+        value: The value of a write, or the result of a successful read.
+        ended: The tick in which it ended. This and `outcome` are None while it is running.
+        of_workload: The rule for its kind if it belongs to a user's workload, and otherwise None.
     """
 
     transaction: int
@@ -88,12 +90,12 @@ class Call(msgspec.Struct, frozen=True, gc=False):
         return cls(*request, event.tick, None, None, event.operands, rule)
 
     def completed(self, event: OperationEnded) -> "Call":
-        """Return the same call with its end."""
+        """Return a copy of this call with the end tick, outcome and result from `event`."""
         value = event.value if self.reads or self.of_workload else self.value
         return replace(self, value=value, ended=event.tick, outcome=event.outcome)
 
     def as_operation(self) -> Operation:
-        """Return the call as `STORE_MODEL` takes it."""
+        """Convert the call to the `Operation` that the workload checkers use."""
         wanted = len(STORE_MODEL.operations[self.kind].arguments)
         words = (*self.operands, self.value or "")[:wanted]
         request = " ".join([self.kind, *map(quote_word, words)])
@@ -102,17 +104,17 @@ class Call(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def answer(self) -> str:
-        """The value that a read has returned, in JSON."""
+        """The value that a successful read has returned, as JSON. It is "null" for other calls."""
         return answer_text(self.value) if self.returns else "null"
 
     @property
     def rule(self) -> CallRule:
-        """That of its kind."""
+        """The `CallRule` that describes what this kind of operation does to a key."""
         return self.of_workload or CALL_RULES[self.kind]
 
     @property
     def reads(self) -> bool:
-        """Whether its kind never writes."""
+        """Whether this kind of operation is read-only."""
         return (self.of_workload or CALL_RULES[self.kind]).reads
 
     @property
@@ -122,12 +124,12 @@ class Call(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def observes(self) -> bool:
-        """Whether it changes nothing: a read, or a write that failed."""
+        """Whether the call leaves the key unchanged, because it is a read or a refused write."""
         return (self.of_workload or CALL_RULES[self.kind]).reads or self.outcome == "failure"
 
     @property
     def returns(self) -> bool:
-        """Whether it is a read that returned a value."""
+        """Whether the call is a successful read, and so has returned a value."""
         return (self.of_workload or CALL_RULES[self.kind]).reads and self.outcome == "success"
 
 
@@ -137,9 +139,10 @@ REFUSED: Final = object()
 
 
 def apply_call(value: str | None, call: Call) -> State:
-    """Return the value of the key after a plain `call`, or `REFUSED`; None: the key does not exist.
+    """Return the key's value after a create, read, update or delete on a single copy.
 
-    A write without a result counts as executed.
+    A value of None means that the key does not exist. The result is `REFUSED` if the call's outcome
+    is impossible for `value`. A write without an answer is treated as executed.
     """
     rule = CALL_RULES[call.kind]
     is_possible = rule.exists == (value is not None)

@@ -1,4 +1,4 @@
-"""Properties of the store."""
+"""The properties of the key-value store: replica placement, durability and consistency."""
 
 from collections.abc import Sequence
 from math import inf
@@ -30,7 +30,7 @@ from ringscope.history.waits import Cure
 from ringscope.scenario import Scenario
 from ringscope.workloads.checker import TooHardError, describe_too_hard
 
-#: Sentences name at most this many peers or faults.
+#: The maximum number of peers or faults that a verdict lists.
 _NAMED = 6
 #: Events that can change the copies or the replica set of a key.
 _MOVES: tuple[type[Any], ...] = (CopyStored, CopyDropped, MembersJoined, *DISTURBANCES)
@@ -44,8 +44,9 @@ class Replicas(LivenessProperty):
 
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
-        self._misplaced: dict[str, int] = {}  # by key, since when, or since its last write
-        self._placed: set[str] = set()  # keys whose value has been at its replica set
+        # By key, the tick since which it is misplaced. A write to the key restarts this time.
+        self._misplaced: dict[str, int] = {}
+        self._placed: set[str] = set()  # The keys that have been at their replica set at some time.
 
     def on_event(self, event: AnyEvent) -> None:
         misplaced = self._misplaced
@@ -92,7 +93,7 @@ class Replicas(LivenessProperty):
         if newest is None or not newest[1]:
             return True
         replicas = copies.replica_set(key)
-        if not replicas:  # the holders wait to be admitted, so no peer is a member
+        if not replicas:  # No peer is a member, because the holders still wait to be admitted.
             return True
         if len(held) != len(replicas) or self._newest_holders(key) != {*replicas}:
             return False
@@ -106,7 +107,7 @@ class Replicas(LivenessProperty):
         return {peer for peer, copy in copies.held[key].items() if copy == newest}
 
     def _misplacement(self, key: str) -> str:
-        """Return where `key` belongs, and which peers have it instead."""
+        """Return a sentence on which peers should have `key`, and which peers have it instead."""
         copies = self.context.copies
         replicas, holders = sorted(copies.replica_set(key)), sorted(self._newest_holders(key))
         text = f"Key {key} belongs to {phrasing.peer_list(replicas, _NAMED)}, but "
@@ -122,9 +123,10 @@ class Replicas(LivenessProperty):
 class Durability(Property):
     """No acknowledged write is ever lost.
 
-    It holds while a running peer has each write, or one that may follow it; see `missing_writes`.
-    It is open while only crashed peers have one, or a message may, and violated after that.  A
-    delete is lost only if an older value is back: a key without any copy is deleted.
+    The property holds while some running peer has each write or a later one (see `missing_writes`).
+    It is open while a write survives only on a crashed peer's disk or perhaps in a message, and
+    violated after that. A delete is lost only if an older value returns, since a key without any
+    copy counts as deleted.
     """
 
     events = (OperationStarted, OperationEnded, CopyStored, CopyDropped, *DISTURBANCES)
@@ -199,7 +201,7 @@ def _name(missing: MissingWrite) -> str:
 
 
 def describe_quorum_gap(scenario: Scenario) -> str:
-    """Return why two quorums may have no replica in common; empty if they always have one."""
+    """Return a sentence on why the scenario's quorums may not overlap, or "" if they always do."""
     read, write, replicas = scenario.read_quorum, scenario.write_quorum, scenario.replicas
     if read + write > replicas and 2 * write > replicas:
         return ""
@@ -210,7 +212,10 @@ def describe_quorum_gap(scenario: Scenario) -> str:
 
 
 def consistent(checked: int, text: str) -> Verdict:
-    """Return the verdict on right answers, of which so many followed a confirmed write."""
+    """Return the verdict for a history without wrong answers: "holds" with `text`, or unchecked.
+
+    `checked` is the number of answers that followed a successful write. With 0, nothing was tested.
+    """
     if not checked:
         return unchecked("No client has got an answer about a key that was written before.")
     return holds(checked, f"{text} {phrasing.were_checked(checked, 'answer')}")
@@ -219,8 +224,8 @@ def consistent(checked: int, text: str) -> Verdict:
 class Consistency(Property):
     """Operations on a key end as if executed one by one on a single copy.
 
-    Judged by the results that clients got, not by copies; see `linearizability`.  No store can
-    guarantee it while the cluster is partitioned and both sides accept writes, or if quorums do not
+    The check uses the results that clients got, not the stored copies (see `linearizability`). No
+    store can guarantee this if both sides of a partition accept writes, or if quorums do not
     overlap.
     """
 
@@ -229,13 +234,16 @@ class Consistency(Property):
 
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
-        self._verdict: Verdict | None = None  # a violation, or that a key was too hard
+        self._verdict: Verdict | None = None  # A violation, or a check that was too expensive.
         self._written: set[str] = set()  # keys with a confirmed write
-        self._checked = 0  # answers about those keys; any other is right for a store without memory
+        # Only answers about written keys count, since a store without memory gets the others right.
+        self._checked = 0
         self._calls: dict[int, Call] = {}  # not ended yet, by transaction
-        self._keys: dict[str, LinearizabilityMonitor | None] = {}  # None: too hard to check
+        self._keys: dict[str, LinearizabilityMonitor | None] = {}  # None if the check gave up.
         self._answered: dict[str, None] = {}  # keys of operations that ended in this tick
-        self._sent: set[tuple[str, str | None]] = set()  # keys and values, until one is read
+        # The keys and values that clients have written. They are collected until a read returns
+        # one.
+        self._sent: set[tuple[str, str | None]] = set()
 
     def on_event(self, event: AnyEvent) -> None:
         if not self.context.has_shown_write:
@@ -289,7 +297,7 @@ class Consistency(Property):
         return max(self._checked, 1)
 
     def _look_for_write(self, event: AnyEvent) -> None:
-        """Note whether a read returns a value that a client has sent, be it stale or not."""
+        """Set `context.has_shown_write` if a read returns a client's value, even a stale one."""
         if isinstance(event, OperationStarted) and OPERATIONS[event.kind].stores:
             self._sent.add((event.key, event.value))
         elif isinstance(event, OperationEnded) and not OPERATIONS[event.kind].writes:

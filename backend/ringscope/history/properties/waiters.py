@@ -1,8 +1,8 @@
-"""Requests that may have to wait, as for a lock, a permit or an item: when is an answer due?
+"""Decide whether a request that may have to wait, for example for a lock, needs an answer.
 
-The workload's model refuses what it cannot grant yet, and a node may let such a request wait
-instead.  A client gives up after its timeout, but its request may stay in a queue, so late answers
-count here as any others.  Whether a node refuses or lets wait, a trial shows.
+The workload's model refuses a request that it cannot grant yet, but a node may queue the request
+instead. A trial run shows which of the two the node does. A request can stay in the queue after its
+client has timed out, so late answers count here like all others.
 """
 
 from collections import deque
@@ -25,19 +25,23 @@ from ringscope.workloads.workload import Operation, Workload
 if TYPE_CHECKING:
     from ringscope.nodes.loading.code import NodeCode
 
-#: Operations of a trial.
+#: The number of operations in a trial run.
 _TRIED = 60
 
 
 def waiting_kinds(scenario: Scenario) -> frozenset[str]:
-    """Return the kinds that the model may refuse, except those that the node refuses at once."""
+    """Return the kinds of operations that the node may queue instead of refusing them.
+
+    These are the kinds that the model can refuse, except those that the node has refused and never
+    left unanswered in a trial run. The result of the trial is cached.
+    """
     none = {"crud_test": None, "single_failure": None, "drop_messages": None}
     return _tried(scenario.with_(name=None, seed=1, timeline=(), ticks=MAX_TICKS, **none))
 
 
 @lru_cache(maxsize=32)
 def _tried(bare: Scenario) -> frozenset[str]:
-    """Play random operations without faults, one after the other."""
+    """Compute `waiting_kinds` from a fault-free trial run with sequential random operations."""
     from ringscope.nodes.inspection.tracing import silence
     from ringscope.workloads.draws import Draws
 
@@ -56,28 +60,34 @@ def _tried(bare: Scenario) -> frozenset[str]:
 
 
 class Waiters:
-    """The operations on one object.  The model is run only once a timeout raises a question.
+    """Tracks the operations on one object, to decide whether a request has a reason to wait.
 
-    changed: the tick in which a write was last confirmed.
+    The model is run lazily, when a timeout has to be explained. If the object's state is unknown,
+    for example after a wrong answer, `has_to_wait` and `could_be_granted` return False.
+
+    Attributes:
+        changed: The tick of the last successful write.
     """
 
     def __init__(self, scenario: Scenario, may_wait: Callable[[str], bool]) -> None:
         self.changed, workload = -1, cast(DeclaredWorkload, scenario.capabilities.workload)
         self._workload, self._may_wait = workload, may_wait
         self._unanswered: dict[int, Operation] = {}  # by transaction
-        self._news: deque[tuple[Operation, bool]] = deque()  # each with whether it has ended
+        # The starts (False) and ends (True) that the checker has not processed yet.
+        self._news: deque[tuple[Operation, bool]] = deque()
         self._checker: Linearizable | None = None
-        self._is_known = workload.cls.judge is Workload.judge  # else no model has its state
+        # With a custom `judge`, there is no model that tracks the object's state.
+        self._is_known = workload.cls.judge is Workload.judge
 
     def begin(self, event: OperationStarted) -> None:
-        """Add an operation."""
+        """Record the start of an operation."""
         arguments = self._workload.arguments(event.kind, event.operands)
         asked = event.transaction, event.kind, arguments, event.request
         one = self._unanswered[event.transaction] = Operation(*asked, event.coordinator, event.tick)
         self._news.append((one, False))
 
     def answer(self, event: OperationEnded | OperationAnsweredLate) -> None:
-        """Add the answer to an operation."""
+        """Record the answer to an operation, which may arrive after its timeout."""
         one = self._unanswered.pop(event.transaction)
         one.ended, one.outcome, one.text = event.tick, event.outcome, event.value or "null"
         self._news.append((one, True))
@@ -85,7 +95,7 @@ class Waiters:
             self.changed = event.tick
 
     def has_to_wait(self, transaction: int) -> bool:
-        """Return whether the model refuses a request now, or one that it may be queued behind."""
+        """Return whether the model now refuses this request, or one that may be ahead of it."""
         one = self._unanswered[transaction]
 
         def ask(checker: Linearizable) -> bool:
@@ -95,15 +105,16 @@ class Waiters:
         return self._ask(ask)
 
     def is_alone(self, transaction: int) -> bool:
-        """Return whether no other request may wait, and none has changed anything meanwhile."""
+        """Return whether no other request may be waiting, and no write succeeded in its time."""
         one = self._unanswered[transaction]
         return self.changed < one.started and not any(self._others(one))
 
     def could_be_granted(self, transaction: int, since: int, now: int) -> bool:
-        """Return whether the model grants a request in all these ticks, in whatever order.
+        """Return whether the model must grant the request throughout ticks `since` to `now`.
 
-        An earlier request without an answer may have taken effect, unknown to its client.  A later
-        one is no excuse: its client has waited in vain as well.
+        That has to be true in every valid order. An earlier unanswered request may have taken
+        effect without its client knowing. Later unanswered requests are ignored, because their
+        clients have not been served either.
         """
         one = self._unanswered[transaction]
         in_vain = {other for other in self._unanswered.values() if other.number >= one.number}
@@ -113,7 +124,7 @@ class Waiters:
         return (op for op in self._unanswered.values() if op is not one and self._may_wait(op.kind))
 
     def _ask(self, question: Callable[[Linearizable], bool]) -> bool:
-        """Return the answer of the checker; False if the state of the object is not known."""
+        """Update the checker and call `question` with it. Return False if the state is unknown."""
         try:
             if self._is_known:
                 checker = self._checker = self._checker or Linearizable(self._workload)
@@ -125,6 +136,6 @@ class Waiters:
                         checker.begin(one)
                 if self._is_known:
                     return question(checker)
-        except (TooHardError, WorkloadError):  # consistency reports these, and wrong answers
+        except (TooHardError, WorkloadError):  # The consistency property reports these errors.
             self._is_known = False
         return False

@@ -1,4 +1,4 @@
-"""Wrong answers: results that contradict what other clients were told."""
+"""Find and describe wrong answers, which contradict the results that other clients got."""
 
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
@@ -10,14 +10,16 @@ from ringscope.history.properties.linearizability import check_history
 from ringscope.history.properties.single_copy import Call
 from ringscope.phrasing import capitalize, join_words
 
-#: The search ends after this many wrong answers about one key: each takes a check of its history.
+#: The maximum number of wrong answers to find for one key. Each needs a check of the whole history.
 MAX_WRONG_ANSWERS = 25
 
 
 class WrongAnswer(NamedTuple):
-    """A call, and the `others` whose results it contradicts, in the order of their ends.
+    """A call with a wrong result.
 
-    reason: why it is wrong, if a model has said so.
+    Attributes:
+        others: The calls whose results it contradicts, sorted by their ends.
+        reason: Why the result is wrong, if the workload's checker has provided an explanation.
     """
 
     call: Call
@@ -25,13 +27,16 @@ class WrongAnswer(NamedTuple):
     reason: str = ""
 
     def describe(self, quote: str) -> str:
-        """Return a sentence about why it is wrong, with each value between two `quote`s."""
+        """Return a text on why the answer is wrong. `quote` is the quotation mark for values."""
         if self.reason:
             return f"That is wrong. {capitalize(self.reason)}"
         return f"That is wrong: {self.contradiction(quote)}"
 
     def contradiction(self, quote: str) -> str:
-        """Return what it contradicts, as the end of a sentence; `quote` as in `describe`."""
+        """Return the end of a sentence that states what the answer contradicts.
+
+        `quote` is the quotation mark for values.
+        """
         if self.reason:
             return self.reason[0].lower() + self.reason[1:]
         clauses = [self._describe_other(other, quote) for other in self.others]
@@ -52,22 +57,27 @@ class WrongAnswer(NamedTuple):
 
 
 class KeyAnswers(NamedTuple):
-    """The `wrong` answers about a key by transaction.
+    """The wrong answers that clients got about one key.
 
-    unchecked: tick from which on other answers may be wrong, too; None: all are checked.
+    Attributes:
+        wrong: The wrong answers by transaction.
+        unchecked: The tick in which checking stopped, or None if all answers were checked.
     """
 
     wrong: dict[int, WrongAnswer]
     unchecked: int | None
 
     def is_right(self, call: Call) -> bool:
-        """Return whether a call has an answer that is known to fit the others."""
+        """Return whether `call` has an answer that was checked and found to be correct."""
         is_checked = self.unchecked is None or (call.ended or 0) < self.unchecked
         return call.answered and is_checked and call.transaction not in self.wrong
 
 
 def check_answers(calls: Iterable[Call]) -> KeyAnswers:
-    """Find the wrong answers among the calls on one key; each counts as no answer from then on."""
+    """Find the wrong answers among the calls on one key, up to `MAX_WRONG_ANSWERS`.
+
+    Each wrong answer is treated as a timeout in the search for the next one.
+    """
     known = {call.transaction: call for call in calls}
     wrong: dict[int, WrongAnswer] = {}
     while True:
