@@ -37,9 +37,9 @@ def map_parallel(
     if executor is None:
         yield from map(work, items)
         return
-    each, remaining = same_release(partial(_each, work)), iter(items)
+    run_batch, remaining = same_release(partial(_each, work)), iter(items)
     batches = iter(lambda: [*islice(remaining, batch)], [])
-    futures = (executor.submit(each, some) for some in batches)
+    futures = (executor.submit(run_batch, chunk) for chunk in batches)
     pending = deque(futures if max_ahead is None else islice(futures, max(1, max_ahead // 4)))
     try:
         while pending:

@@ -65,10 +65,12 @@ def _closing(handle: int | None) -> Iterator[HANDLE]:
 def _job(seconds: int, memory: int) -> Iterator[HANDLE]:
     """Yield a new job object that limits each process's CPU seconds and bytes (0 for no limit)."""
     flags = (_LIMIT_TIME if seconds else 0) | (_LIMIT_MEMORY if memory else 0)
-    asked = _JobLimits(process_time=seconds * _TICKS_PER_SECOND, flags=flags, process_memory=memory)
+    limits = _JobLimits(
+        process_time=seconds * _TICKS_PER_SECOND, flags=flags, process_memory=memory
+    )
     with _closing(_kernel.CreateJobObjectW(None, None)) as job:
         _checked(
-            _kernel.SetInformationJobObject(job, _EXTENDED_LIMITS, byref(asked), sizeof(asked))
+            _kernel.SetInformationJobObject(job, _EXTENDED_LIMITS, byref(limits), sizeof(limits))
         )
         yield job
 

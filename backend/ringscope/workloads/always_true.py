@@ -47,11 +47,11 @@ class ClassSource:
         Returns a clause with the location and a suggested fix, or "" if there is no such condition.
         """
         reached = [found] if (found := self.function(check)) else []
-        for one in reached:  # The list grows during the loop.
-            for test, reason in one.flaws(is_check=one is found):
-                place = f"{PurePath(one.function.__code__.co_filename).name}:{test.lineno}"
+        for function in reached:  # The list grows during the loop.
+            for test, reason in function.flaws(is_check=function is found):
+                place = f"{PurePath(function.function.__code__.co_filename).name}:{test.lineno}"
                 return f"has a condition at {place} that is always true, since {reason}"
-            for helper in one.helpers():
+            for helper in function.helpers():
                 if all(helper.function is not other.function for other in reached):
                     reached.append(helper)
         return ""
@@ -83,11 +83,15 @@ class ClassSource:
                 case ast.AnnAssign(target=ast.Name(id=name)):
                     names.add(name)
                 case ast.ClassDef(body=body):
-                    targets = (one.targets[0] for one in body if isinstance(one, ast.Assign))
+                    targets = (
+                        statement.targets[0]
+                        for statement in body
+                        if isinstance(statement, ast.Assign)
+                    )
                     names.update(map(ast.unparse, targets))
                 # Strings can name the fields of a view or a namedtuple.
                 case ast.Dict(keys=texts) | ast.Call(args=texts):
-                    words = (one.value for one in texts if isinstance(one, ast.Constant))
+                    words = (item.value for item in texts if isinstance(item, ast.Constant))
                     names.update(re.findall(r"\w+", " ".join(map(str, words))))
         return names
 
@@ -128,8 +132,8 @@ class _Function:
             case _ if reason := self._why_true(test):
                 yield test, reason
             case ast.BoolOp(op=ast.And(), values=values):
-                for one in values:
-                    yield from () if isinstance(one, ast.JoinedStr) else self._in_parts(one)
+                for value in values:
+                    yield from () if isinstance(value, ast.JoinedStr) else self._in_parts(value)
             case ast.Call(args=[ast.GeneratorExp(elt=each) | ast.ListComp(elt=each)]):
                 yield from self._in_parts(each) if self._builtin(test) in ("all", "any") else ()
 
@@ -153,9 +157,9 @@ class _Function:
             case ast.Dict(keys=keys) if any(keys):
                 return f"it is a dict that is not empty; {_COMPARE}"
             case ast.Constant(value=value) if value:
-                what = "a text" if isinstance(value, str) else "a constant"
-                return f"{ast.unparse(ast.Constant(value))} is {what}; {_COMPARE}"
-            case ast.JoinedStr(values=parts) if any(type(one) is ast.Constant for one in parts):
+                noun = "a text" if isinstance(value, str) else "a constant"
+                return f"{ast.unparse(ast.Constant(value))} is {noun}; {_COMPARE}"
+            case ast.JoinedStr(values=parts) if any(type(part) is ast.Constant for part in parts):
                 return f"it is a text; {_COMPARE}"
             case ast.Lambda():
                 return "it is a function that is not called; remove the lambda"
@@ -165,11 +169,11 @@ class _Function:
                 if not loop.ifs and self._is_all_nodes(loop.iter):
                     return "it has an element for each node; put it into all(...)"
             case ast.BoolOp(op=ast.Or(), values=values) if not self._only_asserts(values[0]):
-                return next(filter(None, (self._why_true(one, depth) for one in values)), "")
+                return next(filter(None, (self._why_true(value, depth) for value in values)), "")
             case ast.BoolOp(op=ast.And(), values=values):
                 return self._why_all_true(values, depth)
-            case ast.IfExp(body=one, orelse=other):
-                return self._why_all_true([one, other], depth)
+            case ast.IfExp(body=body, orelse=other):
+                return self._why_all_true([body, other], depth)
             case ast.Compare(left=left, ops=[ast.GtE()], comparators=[ast.Constant(value=0)]):
                 if self._builtin(left) == "len":
                     return f"no length is negative; {_COMPARE}"
@@ -195,12 +199,12 @@ class _Function:
         if not (helper and helper.function is _plain(member) and helper._ends_with_result):
             return ""
         # A helper may assert, and then return True.
-        if all(isinstance(one, ast.Constant) for one in helper._results):
+        if all(isinstance(result, ast.Constant) for result in helper._results):
             return ""
         return helper._why_all_true(helper._results, depth)
 
     def _why_all_true(self, tests: Sequence[ast.expr | None], depth: int) -> str:
-        reasons = [self._why_true(one, depth) for one in tests]
+        reasons = [self._why_true(test, depth) for test in tests]
         return reasons[-1] if all(reasons) else ""
 
     def _only_asserts(self, node: ast.expr) -> bool:
@@ -252,20 +256,20 @@ class _Function:
 
     def _is_all_nodes(self, node: ast.expr) -> bool:
         """Return whether `node` is a condition's parameter for the running nodes (never empty)."""
-        parameters = [one.arg for one in self._tree.args.args]
+        parameters = [parameter.arg for parameter in self._tree.args.args]
         prefixes = "invariant", "eventually", "always_eventually"
         is_claim = self.function.__name__.startswith(prefixes)
         if not (is_claim and parameters) or "crashed" in parameters:
             return False
-        names = (one for one in ast.walk(self._tree) if isinstance(one, ast.Name))
-        changed = {one.id for one in names if isinstance(one.ctx, ast.Store)}
+        names = (name for name in ast.walk(self._tree) if isinstance(name, ast.Name))
+        changed = {name.id for name in names if isinstance(name.ctx, ast.Store)}
         return ast.unparse(node) in {parameters[parameters[0] == "cls"]} - changed
 
     @cached_property
     def _results(self) -> list[ast.expr | None]:
         if isinstance(self._tree, ast.Lambda):
             return [self._tree.body]
-        return [one.value for one in _statements(self._tree) if isinstance(one, ast.Return)]
+        return [node.value for node in _statements(self._tree) if isinstance(node, ast.Return)]
 
     @property
     def _ends_with_result(self) -> bool:
@@ -281,7 +285,7 @@ def _statements(node: ast.AST) -> Iterator[ast.AST]:
 
 
 def _has_item(items: list[ast.expr]) -> bool:
-    return any(not isinstance(one, ast.Starred) for one in items)
+    return any(not isinstance(item, ast.Starred) for item in items)
 
 
 def _is_function(member: object) -> bool:

@@ -104,8 +104,10 @@ class Converges(Checker):
         """Apply `write` to the upper-bound model. Raises `WorkloadError` if the model shrinks."""
         workload, reads = self._workload, []
         if len(self._writes) < _WATCHED_WRITES and workload.cls not in WORKLOADS.values():
-            kinds = [one for one in workload.operations.values() if one.reads and not one.arguments]
-            reads = [Operation(0, one.kind, (), one.kind, 0, 0) for one in kinds]
+            kinds = [
+                kind for kind in workload.operations.values() if kind.reads and not kind.arguments
+            ]
+            reads = [Operation(0, kind.kind, (), kind.kind, 0, 0) for kind in kinds]
         before = [self._read(self._model, read) for read in reads]
         self._write(self._model, write)
         self._writes.append(write)
@@ -139,8 +141,8 @@ class Converges(Checker):
     def _with_running(self) -> Any:
         """Return a model with all writes applied, including those that are still running."""
         model = deepcopy(self._model) if self._running else self._model
-        for one in self._running:
-            self._write(model, one)
+        for write in self._running:
+            self._write(model, write)
         return model
 
     def _too_much(self, read: Operation) -> Mistake | None:
@@ -163,7 +165,7 @@ class Converges(Checker):
         if not isinstance(answer, list) or len(answer) == len(_value(read)):
             return None
         writes = [*self._writes, *self._running]
-        sent = Counter(element for one in writes for element in self._effect(one, read))
+        sent = Counter(element for write in writes for element in self._effect(write, read))
         for element, times in Counter(map(_element, answer)).items():
             if times > max(1, sent[element]):
                 only = "once" if sent[element] < 2 else f"{sent[element]} times"
@@ -176,12 +178,15 @@ class Converges(Checker):
         if type(first) is not int:
             return None
         others = self._tally(self._amounts, self._writes, read).copy()
-        others.update(self._effect(one, read) for one in self._running)
+        others.update(self._effect(write, read) for write in self._running)
         if first + _total(others) != self._read(self._with_running(), read):
             return None  # The model is not a sum. It may keep a maximum, for example.
         due = self._tally(self._due_amounts, self._due_writes, read) if is_calm else Counter()
         least, others = first + _total(due), others - due
-        if any(type(one) is not int or one < 0 for one in others) or type(least) is not int:
+        if (
+            any(type(amount) is not int or amount < 0 for amount in others)
+            or type(least) is not int
+        ):
             return None
         if got < first:
             return Mistake(f"It was {first} before any addition.")
@@ -201,7 +206,7 @@ class Converges(Checker):
     ) -> Counter[Any]:
         """Count how many of `writes` add each amount to `read`, updating the cache `known`."""
         amounts = known.setdefault(read.request, Counter())
-        amounts.update(self._effect(one, read) for one in writes[amounts.total() :])
+        amounts.update(self._effect(write, read) for write in writes[amounts.total() :])
         return amounts
 
     def _effect(self, write: Operation, read: Operation) -> Any:
@@ -225,40 +230,53 @@ class Converges(Checker):
             if not (missing := (least | seen) - got):
                 return None
             # The model may begin with an element, or need several writes for one.
-            others = [*islice((one for one in self._due if self._shows(one, read) & missing), 1)]
-            though = "".join(f", though {describe_result(one, self._workload)}" for one in others)
+            others = [
+                *islice(
+                    (
+                        operation
+                        for operation in self._due
+                        if self._shows(operation, read) & missing
+                    ),
+                    1,
+                )
+            ]
+            though = "".join(
+                f", though {describe_result(other, self._workload)}" for other in others
+            )
             return Mistake(f"It lacks {_names(missing)}{though}, {calm}.", others)
         if got < least:
             writes = self._due_writes
-            others = [one for one in writes if one.peer != read.peer] or writes
+            others = [write for write in writes if write.peer != read.peer] or writes
             confirmed = f"What was confirmed by tick {horizon} comes to {least}"
             return Mistake(f"{confirmed}, {calm}.", others[-_NAMED:])
         if got < seen:
             other = next(o for o in self._due if o.request == read.request and _value(o) > got)
             return Mistake(
-                f"{capitalize(describe_result(other, self._workload))}, {calm}.", [other], True
+                f"{capitalize(describe_result(other, self._workload))}, {calm}.",
+                [other],
+                is_contrast=True,
             )
         return None
 
     def _collect_due(self, read: Operation, horizon: int, conditions: Conditions) -> None:
         while self._looked_at < len(self._successes):
-            one = self._successes[self._looked_at]
-            if (one.ended or 0) > horizon:
+            operation = self._successes[self._looked_at]
+            if (operation.ended or 0) > horizon:
                 return
             self._looked_at += 1
-            if not conditions.remembers(one.peer, one.started):
+            if not conditions.remembers(operation.peer, operation.started):
                 continue
-            self._due.append(one)
-            if not self._is_read(one):
-                self._write(self._least, one)
-                self._due_writes.append(one)
-                self._due_peers[""].add(one.peer)
+            self._due.append(operation)
+            if not self._is_read(operation):
+                self._write(self._least, operation)
+                self._due_writes.append(operation)
+                self._due_peers[""].add(operation.peer)
             else:
-                new = _value(one)
-                if new != self._read(self._first, one):
-                    self._due_peers[one.request].add(one.peer)
-                old = self._seen.get(one.request, new)
-                self._seen[one.request] = old | new if isinstance(new, set) else max(old, new)
+                new = _value(operation)
+                if new != self._read(self._first, operation):
+                    self._due_peers[operation.request].add(operation.peer)
+                old = self._seen.get(operation.request, new)
+                self._seen[operation.request] = old | new if isinstance(new, set) else max(old, new)
 
     def _shows(self, operation: Operation, read: Operation) -> Any:
         """Return the elements that `operation` added, or that it returned if it equals `read`."""
@@ -286,4 +304,7 @@ def _value(read: Operation) -> Any:
 
 def _names(elements: set[Any]) -> str:
     order = sorted(elements, key=element_order)
-    return join_words([one[0] if type(one) is tuple else answer_text(one) for one in order], _NAMED)
+    return join_words(
+        [element[0] if type(element) is tuple else answer_text(element) for element in order],
+        _NAMED,
+    )

@@ -84,7 +84,9 @@ class Argument(NamedTuple):
         """Return the choice that matches `word` in any case, or else warn and return `word`."""
         if not self.choices or word in self.choices:
             return word
-        alike = next((one for one in self.choices if one.casefold() == word.casefold()), None)
+        alike = next(
+            (choice for choice in self.choices if choice.casefold() == word.casefold()), None
+        )
         if alike is None:
             _warn_of_other_word(self.name, self.choices, word)
         return alike or word
@@ -147,7 +149,7 @@ class Signature(NamedTuple):
     @property
     def needed(self) -> int:
         """The number of required arguments."""
-        return sum(not one.is_optional for one in self.arguments)
+        return sum(not argument.is_optional for argument in self.arguments)
 
 
 class DeclaredWorkload:
@@ -168,21 +170,25 @@ class DeclaredWorkload:
 
     def __init__(self, cls: type[Workload], handlers: Collection[str]) -> None:
         self.cls, self.has_keys = cls, bool(cls.has_keys)
-        self.name = next((name for name, one in WORKLOADS.items() if one is cls), cls.__name__)
-        subjects = (word for one, word in SUBJECTS.items() if issubclass(cls, one))
+        self.name = next(
+            (name for name, shipped in WORKLOADS.items() if shipped is cls), cls.__name__
+        )
+        subjects = (word for shipped, word in SUBJECTS.items() if issubclass(cls, shipped))
         self.subject = next(subjects, re.sub("(?<=[a-z])(?=[A-Z])", "-", cls.__name__).lower())
-        bases = [one for one in reversed(cls.__mro__) if one not in (object, Workload, Convergent)]
-        stated = next((one.__doc__ for one in reversed(bases) if one.__doc__), None)
+        bases = [
+            base for base in reversed(cls.__mro__) if base not in (object, Workload, Convergent)
+        ]
+        stated = next((base.__doc__ for base in reversed(bases) if base.__doc__), None)
         self.rule = _first_paragraph(stated or f"The model {self.name} allows all answers.")
         self.rule += "" if self.rule.endswith((".", "!", "?")) else "."
-        self.members = {name: one for base in bases for name, one in vars(base).items()}
+        self.members = {name: member for base in bases for name, member in vars(base).items()}
         self._state = own_copies(own_members(cls, Workload))
         self.operations = {
-            name: self._signature(name, one)
-            for name, one in self.members.items()
-            if isfunction(one) and name[0] != "_" and name not in vars(Workload)
+            name: self._signature(name, member)
+            for name, member in self.members.items()
+            if isfunction(member) and name[0] != "_" and name not in vars(Workload)
         }
-        codes = [one.__code__ for one in self.members.values() if isfunction(one)]
+        codes = [member.__code__ for member in self.members.values() if isfunction(member)]
         self.has_idle_judge = not can_fail(cls.judge, codes, (None, ""))
         self.judge_cure = ""
         self.waiting = frozenset(filter(self._may_wait, self.operations))
@@ -210,21 +216,21 @@ class DeclaredWorkload:
         parameters = [*found.parameters.values()][1:]
         if not re.fullmatch(r"[a-z][a-z0-9_]*", kind):
             raise ScenarioError(f"{where}: an operation needs a name in small letters; rename it")
-        if any(one.kind > Parameter.POSITIONAL_OR_KEYWORD for one in parameters):
+        if any(parameter.kind > Parameter.POSITIONAL_OR_KEYWORD for parameter in parameters):
             raise ScenarioError(f"{where}: an operation takes plain arguments; remove the *")
         if self.has_keys and parameters and parameters[0].name == "key":
             raise ScenarioError(f"{where}: with has_keys each key has its own model; remove key")
         reads = (self.cls.reads,) if isinstance(self.cls.reads, str) else self.cls.reads
         has_answer = found.return_annotation not in (None, "None")
         meaning = _first_paragraph(getdoc(method) or "")
-        helpers = {name for name, one in self.members.items() if isfunction(one)}
+        helpers = {name for name, member in self.members.items() if isfunction(member)}
         may_refuse = not {"refuse", *helpers}.isdisjoint(method.__code__.co_names)
-        arguments = [Argument.of(one, method.__globals__) for one in parameters]
-        for place in reversed(range(len(arguments))):
-            default = parameters[place].default
-            if not arguments[place].choices or default is Parameter.empty:
+        arguments = [Argument.of(parameter, method.__globals__) for parameter in parameters]
+        for index in reversed(range(len(arguments))):
+            default = parameters[index].default
+            if not arguments[index].choices or default is Parameter.empty:
                 break
-            arguments[place] = arguments[place]._replace(is_optional=True, default=default)
+            arguments[index] = arguments[index]._replace(is_optional=True, default=default)
         return Signature(kind, arguments, kind in reads, has_answer, meaning, may_refuse)
 
     @cached_property
@@ -232,8 +238,10 @@ class DeclaredWorkload:
         """This workload with its `Literal` annotations ignored, as they were in release 0.10."""
         plain = copy(self)
         plain.operations = {
-            kind: one._replace(arguments=[Argument(*argument[:3]) for argument in one.arguments])
-            for kind, one in self.operations.items()
+            kind: operation._replace(
+                arguments=[Argument(*argument[:3]) for argument in operation.arguments]
+            )
+            for kind, operation in self.operations.items()
         }
         return self if plain.operations == self.operations else plain
 
@@ -241,12 +249,14 @@ class DeclaredWorkload:
 
     def usage(self, kind: str) -> str:
         """Return the syntax of the scenario line for an operation, such as `WRITE key value`."""
-        words = [one.usage for one in self.operations[kind.lower()].arguments]
+        words = [argument.usage for argument in self.operations[kind.lower()].arguments]
         return " ".join([kind.upper(), *["key"] * self.has_keys, *words])
 
     def parameters(self, kind: str) -> list[str]:
         """Return the parameter names of a node's handler for `kind`, after `self, client`."""
-        return ["key"] * self.has_keys + [one.name for one in self.operations[kind].arguments]
+        return ["key"] * self.has_keys + [
+            argument.name for argument in self.operations[kind].arguments
+        ]
 
     def parse(self, line: LineParser) -> Request:
         """Parse a scenario line whose verb is an operation of this workload.
@@ -257,9 +267,9 @@ class DeclaredWorkload:
         if self.has_keys and not (key := line.take_text("a key")):
             raise line.error("a key that is not empty", key)
         words = [
-            one.parse(line)
-            for one in self.operations[kind].arguments
-            if not one.is_optional or (line.words and not line.next_is("VIA"))
+            argument.parse(line)
+            for argument in self.operations[kind].arguments
+            if not argument.is_optional or (line.words and not line.next_is("VIA"))
         ]
         return self.request(line.tick, kind, key, words, Request.parse_via(line))
 
@@ -293,7 +303,10 @@ class DeclaredWorkload:
         The model gets exactly these. A node's handler first gets the client and the key, if any.
         """
         known = self.operations[kind].arguments
-        return (*map(Argument.value, known, words), *(one.default for one in known[len(words) :]))
+        return (
+            *map(Argument.value, known, words),
+            *(argument.default for argument in known[len(words) :]),
+        )
 
     def written(self, kind: str, words: Sequence[str]) -> str | None:
         """Return the last required argument, which counts as the written value, or None if none."""
@@ -303,7 +316,7 @@ class DeclaredWorkload:
     def final_read(self, tick: int, key: str, via: int | None) -> Request | None:
         """Return a request that reads `key`, or None if no handled read works without arguments."""
         known = (self.operations[kind] for kind in self.handled)
-        kinds = [one.kind for one in known if one.reads and not one.needed]
+        kinds = [operation.kind for operation in known if operation.reads and not operation.needed]
         return self.request(tick, kinds[0], key, (), via) if kinds else None
 
     # --- the user's code ------------------------------------------------------------------------
@@ -312,7 +325,7 @@ class DeclaredWorkload:
     def methods(self) -> dict[str, Any]:
         """The workload's operations and its `start`, `draw` and `judge` overrides, by name."""
         called = {*self.operations, "start", "draw", "judge"}
-        return {name: one for name, one in self.members.items() if name in called}
+        return {name: member for name, member in self.members.items() if name in called}
 
     def _decides_verdicts(self, name: str) -> bool:
         """Return whether verdicts would be silently wrong if the method `name` never ran."""
@@ -342,13 +355,13 @@ class DeclaredWorkload:
             if may_refuse and isinstance(error, RefusedError):
                 raise
             methods = filter(isfunction, self.members.values())
-            files, where = {one.__code__.co_filename for one in methods}, None
+            files, where = {method.__code__.co_filename for method in methods}, None
             for frame, line in walk_tb(error.__traceback__):
                 if frame.f_code.co_filename in files:
                     where = PurePath(frame.f_code.co_filename).name, line
-            said = f"{type(error).__name__}: {error}".removesuffix(": ")
+            message = f"{type(error).__name__}: {error}".removesuffix(": ")
             raise WorkloadError.in_code(
-                where, f"the workload {self.name} failed in {what}: {said}"
+                where, f"the workload {self.name} failed in {what}: {message}"
             ) from None
 
 
@@ -368,7 +381,9 @@ def declared_workload(
     cls = members.get("workload")
     if isinstance(cls, Workload):
         raise ScenarioError(f"{node}: write workload = {type(cls).__name__}, without parentheses")
-    handlers = {name: one for name, one in members.items() if isfunction(one) and name[0] != "_"}
+    handlers = {
+        name: member for name, member in members.items() if isfunction(member) and name[0] != "_"
+    }
     if not _is_declaration(cls, handlers):
         return None
     if isinstance(cls, str):
@@ -414,9 +429,11 @@ def _is_declaration(value: object, methods: Mapping[str, Callable[..., object]])
         return True
     of_store = vars(WORKLOADS["store"])
     is_store = any(kind in methods for kind in ("create", "update", "delete"))
-    own = {name: [*signature(one).parameters] for name, one in methods.items()}
-    own = {name: parameters for name, parameters in own.items() if name not in of_store}
-    for_clients = [name for name, parameters in own.items() if parameters[1:2] == ["client"]]
+    signatures = {name: [*signature(method).parameters] for name, method in methods.items()}
+    signatures = {
+        name: parameters for name, parameters in signatures.items() if name not in of_store
+    }
+    for_clients = [name for name, parameters in signatures.items() if parameters[1:2] == ["client"]]
     if isinstance(value, type):
         return any(hasattr(value, name) for name in for_clients)
     if not isinstance(value, str):

@@ -49,15 +49,17 @@ class Draws:
         workload = self._workload
         if drawn is None:
             kind = self._random.choice(workload.handled)
-            choices = [one.choices for one in workload.operations[kind].arguments]
+            choices = [argument.choices for argument in workload.operations[kind].arguments]
             number = str(self._count)
-            return [kind, *(self._random.choice(some) if some else number for some in choices)]
+            return [kind, *(self._random.choice(words) if words else number for words in choices)]
         kind, *values = drawn if isinstance(drawn, tuple | list) and drawn else (drawn,)
         known = workload.operations.get(kind) if isinstance(kind, str) else None
         if known is None or not known.needed <= len(values) <= len(known.arguments):
             forms = [
-                ", ".join([repr(one.kind), *(argument.name for argument in one.arguments)])
-                for one in workload.operations.values()
+                ", ".join(
+                    [repr(operation.kind), *(argument.name for argument in operation.arguments)]
+                )
+                for operation in workload.operations.values()
             ]
             raise WorkloadError(
                 f"{workload.name}.draw returned {drawn!r}; return ({') or ('.join(forms)})"
@@ -82,7 +84,9 @@ def translated(actions: Iterable[Action], workload: DeclaredWorkload) -> Iterato
         if isinstance(action, ClientOperation):
             tick, key, via = action.tick, action.key, action.via
             read = None if action.writes else workload.final_read(tick, key, via)
-            writes = (one for _ in range(_ATTEMPTS) if (one := draws.draw(tick, via, key)).writes)
+            writes = (
+                drawn for _ in range(_ATTEMPTS) if (drawn := draws.draw(tick, via, key)).writes
+            )
             action = read or next(writes, None) or draws.draw(tick, via, key)
         yield action
 

@@ -157,7 +157,7 @@ def _small_key(model: Workload) -> _SmallKey | None:
 
 
 def _is_large(model: Workload) -> bool:
-    return sum(len(one) for one in vars(model).values() if isinstance(one, Sized)) > _LARGE
+    return sum(len(value) for value in vars(model).values() if isinstance(value, Sized)) > _LARGE
 
 
 def _key(model: Workload) -> Hashable:
@@ -171,12 +171,12 @@ def _digest(data: bytes) -> bytes:
 
 def _copy(model: Workload) -> Workload:
     """Return a deep copy of `model`, avoiding the slow `deepcopy` if its containers are flat."""
-    containers = [one for one in vars(model).values() if type(one) not in _SCALARS]
+    containers = [value for value in vars(model).values() if type(value) not in _SCALARS]
     is_shared = len({*map(id, containers)}) < len(containers)
     if is_shared or hasattr(model, "__slots__") or not all(map(_is_flat, containers)):
         return deepcopy(model)
     other = object.__new__(type(model))
-    vars(other).update({name: copy(one) for name, one in vars(model).items()})
+    vars(other).update({name: copy(value) for name, value in vars(model).items()})
     return other
 
 
@@ -201,7 +201,9 @@ def identity_of(value: Any) -> Hashable:
     if isinstance(value, set | frozenset):
         return set, *sorted(map(identity_of, value), key=repr)
     if isinstance(value, Workload) and not hasattr(value, "__slots__"):
-        return (*((name, identity_of(one)) for name, one in sorted(vars(value).items())),)
+        return (
+            *((name, identity_of(attribute)) for name, attribute in sorted(vars(value).items())),
+        )
     if isinstance(value, bool | float | bytes | Enum) or callable(value):
         return type(value), value
     # Any other object is identified by the data that `copy` would use to rebuild it.

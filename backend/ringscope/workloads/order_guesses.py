@@ -91,10 +91,12 @@ class Guesses:
             for depth in range(_MAX_CHAIN):
                 hint = earlier[write] = earlier.get(write, write.hint)
                 if hint.shown[0] == inf:
-                    place = entry.ended, entry.operation.number, index, -depth
+                    position = entry.ended, entry.operation.number, index, -depth
                     # Concurrent operations that remove values, such as `pop`, may be swapped.
-                    ahead = place if entry.is_read or index else (entry.started,)
-                    write.hint = Hint(place, ahead, not_before if not depth else 0, entry.started)
+                    ahead = position if entry.is_read or index else (entry.started,)
+                    write.hint = Hint(
+                        position, ahead, not_before if not depth else 0, entry.started
+                    )
                     self._unseen_texts.pop(write.operation.arguments[-1], None)  # type: ignore[arg-type]
                 elif hint.wanted_until < entry.started:
                     write.hint = Hint(*hint[:3], entry.started)
@@ -122,17 +124,17 @@ class Guesses:
 
     def _find_needed(self, writes: list[Entry], due: Entry, state: int) -> Entry | None:
         """Return `due` if it is a write that fits `state`, else a write that helps it, or None."""
-        goal: Entry | None = due
+        target: Entry | None = due
         for _ in range(_MAX_CHAIN):
-            if goal is None or goal.effect[state] != IMPOSSIBLE:
+            if target is None or target.effect[state] != IMPOSSIBLE:
                 break
-            sources = [write for write in goal.sources if write in writes]
+            sources = [write for write in target.sources if write in writes]
             for write in sources[:1] or writes:
                 after = write.effect[state]
-                if after != IMPOSSIBLE and goal.effect[after] != IMPOSSIBLE:
+                if after != IMPOSSIBLE and target.effect[after] != IMPOSSIBLE:
                     return write
-            goal = sources[0] if sources else None
-        return goal if goal in writes else None
+            target = sources[0] if sources else None
+        return target if target in writes else None
 
     def _precedes(self, write: Entry, target: Entry, due: Entry, state: int) -> bool:
         hint, is_answered = write.hint, write.ended < inf

@@ -31,7 +31,7 @@ def is_sum_of_some(wanted: int, amounts: Mapping[int, int]) -> bool:
         return bool(bits >> wanted)
     sums = {0}
     for part in parts:
-        sums |= {one + part for one in sums if one + part <= wanted}
+        sums |= {subtotal + part for subtotal in sums if subtotal + part <= wanted}
         if len(sums) > _MOST_SUMS:
             return True
     return wanted in sums

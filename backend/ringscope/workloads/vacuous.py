@@ -11,16 +11,16 @@ def returns_only(function: Any, constants: Collection[object]) -> bool:
     if (code := getattr(function, "__code__", None)) is None or code.co_freevars:
         return False
     before = None
-    for one in get_instructions(code):
-        if one.opname == "YIELD_VALUE":
+    for instruction in get_instructions(code):
+        if instruction.opname == "YIELD_VALUE":
             return False
-        constant = one if one.opname == "RETURN_CONST" else before
-        if one.opname in ("RETURN_CONST", "RETURN_VALUE"):
+        constant = instruction if instruction.opname == "RETURN_CONST" else before
+        if instruction.opname in ("RETURN_CONST", "RETURN_VALUE"):
             if not (constant and "CONST" in constant.opname and constant.argval in constants):
                 return False
-            if one.opname == "RETURN_VALUE" and one.is_jump_target:
+            if instruction.opname == "RETURN_VALUE" and instruction.is_jump_target:
                 return False
-        before = one
+        before = instruction
     return True
 
 
@@ -33,9 +33,13 @@ def may_raise(function: Any, codes: Sequence[CodeType]) -> bool:
     for part in reached:  # The list grows during the loop.
         new = {*part.co_names} - names
         names |= new
-        reached += (one for one in codes if one.co_name in new)
-        reached += (one for one in part.co_consts if isinstance(one, CodeType))
-    raises = (one.opname == "RAISE_VARARGS" for part in reached for one in get_instructions(part))
+        reached += (code for code in codes if code.co_name in new)
+        reached += (constant for constant in part.co_consts if isinstance(constant, CodeType))
+    raises = (
+        instruction.opname == "RAISE_VARARGS"
+        for part in reached
+        for instruction in get_instructions(part)
+    )
     return any(raises) or any("assert" in name.lower() for name in names)
 
 

@@ -79,7 +79,7 @@ NODE_LIVENESS: tuple[type[Property], ...] = (node_progress.Progress, Convergence
 _STAYING_TRUE = (relapses.Replicas, relapses.Completeness, relapses.Agreement)
 #: These do the same, but only for a node without a workload, because they interpret its answers.
 _READ_BACK = (read_back.Durability, read_back.Convergence)
-_UNITS = {one.name: one.unit for one in PROPERTIES + NODE_PROPERTIES + NODE_LIVENESS}
+_UNITS = {prop.name: prop.unit for prop in PROPERTIES + NODE_PROPERTIES + NODE_LIVENESS}
 
 
 def properties_of(scenario: Scenario) -> tuple[type[Property], ...]:
@@ -87,28 +87,31 @@ def properties_of(scenario: Scenario) -> tuple[type[Property], ...]:
 
     Raises `ScenarioError` if a user's node names an unknown property.
     """
-    offered, known = scenario.capabilities, {one.name: one for one in PROPERTIES}
-    if offered.needs_calm:
-        known |= {one.name: one for one in NODE_LIVENESS}
-    if offered.workload:
+    capabilities, known = scenario.capabilities, {prop.name: prop for prop in PROPERTIES}
+    if capabilities.needs_calm:
+        known |= {prop.name: prop for prop in NODE_LIVENESS}
+    if capabilities.workload:
         known["consistency"] = WorkloadConsistency
-    elif offered.recovery.is_strict:
-        known |= {one.name: one for one in _READ_BACK}
-    if offered.recovery.is_strict:
-        known |= {one.name: one for one in _STAYING_TRUE}
-    names = known if offered.properties is None else offered.properties
+    elif capabilities.recovery.is_strict:
+        known |= {prop.name: prop for prop in _READ_BACK}
+    if capabilities.recovery.is_strict:
+        known |= {prop.name: prop for prop in _STAYING_TRUE}
+    names = known if capabilities.properties is None else capabilities.properties
     if unknown := [name for name in names if name not in known]:
         raise ScenarioError(
-            f"{offered.name}: there is no property {unknown[0]!r}; choose from {', '.join(known)}"
+            f"{capabilities.name}: there is no property {unknown[0]!r}; "
+            f"choose from {', '.join(known)}"
         )
-    of_code = [Code] if offered.may_crash else []
+    of_code = [Code] if capabilities.may_crash else []
     claims = {
-        Invariant: offered.invariants,
-        Eventually: offered.eventualities,
-        Detection: offered.detects_within,
+        Invariant: capabilities.invariants,
+        Eventually: capabilities.eventualities,
+        Detection: capabilities.detects_within,
     }
-    of_author = [one for one, made in claims.items() if made or one.name in offered.flawed_claims]
-    return *of_code, *of_author, *(one for name, one in known.items() if name in names)
+    of_author = [
+        prop for prop, made in claims.items() if made or prop.name in capabilities.flawed_claims
+    ]
+    return *of_code, *of_author, *(prop for name, prop in known.items() if name in names)
 
 
 class PropertyChange(msgspec.Struct, frozen=True, gc=False):
@@ -162,7 +165,7 @@ _STEPS = 200
 def _receivers(properties: Sequence[type[Property]]) -> Mapping[type[Any], Sequence[int]]:
     """Map each event type to the indexes of the `properties` that subscribe to it."""
     kinds = {
-        kind: [index for index, one in enumerate(properties) if issubclass(kind, one.events)]
+        kind: [index for index, prop in enumerate(properties) if issubclass(kind, prop.events)]
         for kind in get_args(AnyEvent)
     }
     return {kind: indexes for kind, indexes in kinds.items() if indexes}
@@ -250,8 +253,8 @@ class PropertyMonitor:
             elif kind is ActionApplied:
                 self._context.presence.on_event(event)
                 self._note_power_cut(event)
-            for one in receivers:
-                one.on_event(event)
+            for prop in receivers:
+                prop.on_event(event)
             self._due.update(receivers)
         elif isinstance(event, ActionRejected):
             self._rejected.append(event)
@@ -264,7 +267,7 @@ class PropertyMonitor:
 
     def rule_of(self, name: str) -> str:
         """Return a sentence that states what the property called `name` requires."""
-        doc = next(one.__doc__ or "" for one in self._properties if one.name == name)
+        doc = next(prop.__doc__ or "" for prop in self._properties if prop.name == name)
         return " ".join(doc.partition("\n\n")[0].split())
 
     def standing(self, name: str) -> PropertyStatus | None:
@@ -281,7 +284,7 @@ class PropertyMonitor:
 
         Only the liveness properties of a user's node are included.
         """
-        records = {one.name: one.due_record(self._now) for one in self._properties}
+        records = {prop.name: prop.due_record(self._now) for prop in self._properties}
         return {name: record for name, record in records.items() if record is not None}
 
     def record_counts(self) -> None:
@@ -311,7 +314,9 @@ class PropertyMonitor:
         if scenario.assumptions.declared:
             self._assumed = assumptions.AssumptionWatcher(scenario)
         self._context = PropertyContext(scenario, self._membership, self._copies)
-        properties = tuple(one for one in properties_of(scenario) if self._only in (None, one.name))
+        properties = tuple(
+            prop for prop in properties_of(scenario) if self._only in (None, prop.name)
+        )
         self._properties = [kind(self._context) for kind in properties]
         # The context and the assumption watcher need these events, even if no property does.
         self._receivers = dict.fromkeys((*DISTURBANCES, ActionApplied, NodeFailed), ())
@@ -324,48 +329,48 @@ class PropertyMonitor:
     def _judge(self, now: int) -> None:
         """Check the properties whose verdict may have changed in tick `now`."""
         due = self._due
-        for one, until in self._open.items():
+        for prop, until in self._open.items():
             if until < now:
-                due.add(one)
+                due.add(prop)
         if self._postpones and now:
             self._postpone()
         if due:
             self._judge_due(now)
 
     def _postpone(self) -> None:
-        for one in [one for one in self._due if one.can_wait()]:
-            if one not in self._postponed:
-                if (last := self._last[one.name]).standing == "violated" or last.kind == "outside":
+        for prop in [prop for prop in self._due if prop.can_wait()]:
+            if prop not in self._postponed:
+                if (last := self._last[prop.name]).standing == "violated" or last.kind == "outside":
                     continue
-                self._postponed.add(one)
-                self._open.pop(one, None)
-            self._due.remove(one)
+                self._postponed.add(prop)
+                self._open.pop(prop, None)
+            self._due.remove(prop)
 
     def _judge_due(self, now: int) -> None:
         assert self._context is not None
         due = self._due
         self._postponed -= due
         self._context.changed_keys = self._copies.changes()
-        for one in self._properties:
-            if one in due:
-                verdict, last = one.judge(now), self._last.get(one.name)
+        for prop in self._properties:
+            if prop in due:
+                verdict, last = prop.judge(now), self._last.get(prop.name)
                 if self._assumed:
                     verdict = self._assumed.respecting(verdict, last)
                 if verdict.checked is None:
-                    verdict = _with_count(verdict, last, one.cases(now))
+                    verdict = _with_count(verdict, last, prop.cases(now))
                 if verdict == last:
-                    self._uncounted.pop(one.name, None)
+                    self._uncounted.pop(prop.name, None)
                 elif last and self._can_wait(last, verdict):
-                    self._uncounted[one.name] = verdict
+                    self._uncounted[prop.name] = verdict
                 else:
-                    self._record(now, one.name, verdict, one.cures)
-                self._open.pop(one, None)
-                if one.looks_again or (verdict.standing == "open" and verdict.kind != "unchecked"):
-                    self._open[one] = one.open_until
+                    self._record(now, prop.name, verdict, prop.cures)
+                self._open.pop(prop, None)
+                if prop.looks_again or (verdict.standing == "open" and verdict.kind != "unchecked"):
+                    self._open[prop] = prop.open_until
         due.clear()
         if self._context.answers_are_empty != self._were_empty:
             self._were_empty = not self._were_empty
-            due.update(one for one in self._properties if one.needs_sense)
+            due.update(prop for prop in self._properties if prop.needs_sense)
             self._judge_due(now)
 
     def _can_wait(self, last: Verdict, verdict: Verdict) -> bool:
@@ -483,18 +488,22 @@ def summarize_properties(changes: Sequence[PropertyChange]) -> list[PropertySumm
             first.setdefault(change.name, change.tick - 1)
     return [
         PropertySummary(
-            name, one.standing, one.text, first.get(name), one.standing != "violated", one.kind,
-            one.key, one.peers, one.transaction, one.claim, one.place, one.checked,
-            one.needed_timeout, one.unchanged,
+            name, change.standing, change.text, first.get(name), change.standing != "violated",
+            change.kind, change.key, change.peers, change.transaction, change.claim, change.place,
+            change.checked, change.needed_timeout, change.unchanged,
         )
-        for name, one in last.items()
+        for name, change in last.items()
     ]  # fmt: skip
 
 
 def violated_liveness(changes: Sequence[PropertyChange]) -> list[PropertySummary]:
     """Return the liveness properties of users' nodes that are violated at the end of a run."""
-    names = {Eventually.name, *(one.name for one in NODE_LIVENESS)}
-    return [one for one in summarize_properties(changes) if one.name in names and not one.kept]
+    names = {Eventually.name, *(prop.name for prop in NODE_LIVENESS)}
+    return [
+        summary
+        for summary in summarize_properties(changes)
+        if summary.name in names and not summary.kept
+    ]
 
 
 def new_monitor(

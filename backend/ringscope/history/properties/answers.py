@@ -65,10 +65,14 @@ class ObjectHistory:
 
     def end(self, event: OperationEnded, conditions: Conditions) -> None:
         """Add the end of an operation, and check its answer."""
-        one = self.operations[event.transaction]
-        one.ended, one.outcome, one.text = event.tick, event.outcome, event.value or "null"
-        if mistake := self._check(event.tick, lambda checker: checker.end(one, conditions)):
-            self.mistakes[one.number] = mistake
+        operation = self.operations[event.transaction]
+        operation.ended, operation.outcome, operation.text = (
+            event.tick,
+            event.outcome,
+            event.value or "null",
+        )
+        if mistake := self._check(event.tick, lambda checker: checker.end(operation, conditions)):
+            self.mistakes[operation.number] = mistake
             if len(self.mistakes) == MAX_WRONG_ANSWERS:
                 self.unchecked = event.tick
         elif self._checker:
@@ -102,7 +106,7 @@ class ObjectHistory:
         `calls` must contain this object's operations as `Call` objects, by operation number.
         """
         wrong = {
-            number: WrongAnswer(calls[number], [calls[one.number] for one in others], reason)
+            number: WrongAnswer(calls[number], [calls[other.number] for other in others], reason)
             for number, (reason, others, _) in self.mistakes.items()
         }
         return KeyAnswers(wrong, self.unchecked)
@@ -140,9 +144,9 @@ class AnswerTracker:
     events: tuple[type[Any], ...] = (OperationStarted, OperationEnded, *DISTURBANCES)
 
     def __init__(self, scenario: Scenario, disturbances: Disturbances | None = None) -> None:
-        offered = scenario.capabilities
-        assert offered.workload is not None
-        self.workload = offered.workload
+        capabilities = scenario.capabilities
+        assert capabilities.workload is not None
+        self.workload = capabilities.workload
         self.objects: dict[str, ObjectHistory] = {}
         self.handlers = dict.fromkeys(self.events, self.on_event)
         self._has_own_record = disturbances is None
@@ -193,7 +197,11 @@ class AnswerTracker:
 
     def _what_is_due(self, is_current: bool) -> str:
         run = self._run
-        faults = [one.incident.action for one in run.obstacles if one.incident.ended is None]
+        faults = [
+            obstacle.incident.action
+            for obstacle in run.obstacles
+            if obstacle.incident.ended is None
+        ]
         if is_current and faults:
             are = verb(len(faults), "is", "are")
             return f"None is due while {join_words(faults, 3)} {are} in force."
@@ -207,8 +215,8 @@ class AnswerTracker:
         run = self._run
         if self._has_own_record:
             run.on_disturbance(event)
-        since = max([run.presence.changed, *(one.cleared for one in run.obstacles)])
-        is_calm = all(one.incident.ended is not None for one in run.obstacles)
+        since = max([run.presence.changed, *(obstacle.cleared for obstacle in run.obstacles)])
+        is_calm = all(obstacle.incident.ended is not None for obstacle in run.obstacles)
         is_calm = is_calm and not run.too_many_down()
         self._conditions = self._conditions._replace(calm_since=int(since) if is_calm else None)
 
@@ -229,7 +237,9 @@ class WorkloadConsistency(Property):
         self._checked = 0
 
     def cases(self, now: int) -> int:
-        return self._checked + sum(len(one.mistakes) for one in self._answers.objects.values())
+        return self._checked + sum(
+            len(history.mistakes) for history in self._answers.objects.values()
+        )
 
     def on_event(self, event: AnyEvent) -> None:
         context, is_violated = self.context, self._problem and self._problem.standing == "violated"
@@ -265,9 +275,9 @@ WorkloadConsistency.name = "consistency"
 def object_verdict(history: ObjectHistory, key: str) -> Verdict:
     """Return the verdict on an object that has a wrong answer, or whose check had to stop."""
     if history.mistakes:
-        one = history.operations[next(iter(history.mistakes))]
-        text = history.describe(one.number)
-        return Verdict("violated", text, key, "wrong-answer", (one.peer,), one.number)
+        operation = history.operations[next(iter(history.mistakes))]
+        text = history.describe(operation.number)
+        return Verdict("violated", text, key, "wrong-answer", (operation.peer,), operation.number)
     if history.error:
         return Verdict("violated", history.error, key, "workload-error")
     text = describe_too_hard(key, history.unchecked or 0, history.overlap)

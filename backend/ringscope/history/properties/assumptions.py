@@ -27,8 +27,8 @@ class AssumptionWatcher(BreachTracker):
             return None
         self._told = len(self.breaches)
         breaches = self.breaches.values()
-        assumed = join_words([self.assumed.describe(one.name) for one in breaches])
-        moments = dict.fromkeys(f"at tick {one.tick} {one.cause}" for one in breaches)
+        assumed = join_words([self.assumed.describe(breach.name) for breach in breaches])
+        moments = dict.fromkeys(f"at tick {breach.tick} {breach.cause}" for breach in breaches)
         names = ",".join(filter(None, [self._allowed, *self.breaches]))
         text = f"This run is outside what {self._name} assumes: that {assumed}. "
         text += f"But {join_words(moments)}. To judge it all the same, write ALLOW: {names}."

@@ -34,10 +34,10 @@ USUAL_RECOVERY_TICKS = 50
 
 def recovery_ticks(scenario: Scenario) -> int:
     """Return how many ticks the nodes of `scenario` may take to recover once faults are over."""
-    offered = scenario.capabilities
-    if offered.recovery.ticks is not None:
-        return offered.recovery.ticks
-    if offered.has_member_lists:  # The member lists have to recover first.
+    capabilities = scenario.capabilities
+    if capabilities.recovery.ticks is not None:
+        return capabilities.recovery.ticks
+    if capabilities.has_member_lists:  # The member lists have to recover first.
         return max(USUAL_RECOVERY_TICKS, recovery_limits(scenario).copies)
     return USUAL_RECOVERY_TICKS
 
@@ -47,10 +47,14 @@ def find_calm_start(run: Disturbances) -> int:
 
     Faults that are still active count only with the tick in which they took effect.
     """
-    ticks = [int(one.cleared) for one in run.obstacles if one.incident.ended is not None]
+    ticks = [
+        int(obstacle.cleared) for obstacle in run.obstacles if obstacle.incident.ended is not None
+    ]
     if run.scenario.capabilities.recovery.is_strict:
         # In strict mode even a brief relapse is a violation, so a late duplicate counts as a fault.
-        struck = (one for one in run.incidents.faults if one.action not in run.unstruck)
+        struck = (
+            incident for incident in run.incidents.faults if incident.action not in run.unstruck
+        )
         ticks.append(last_duplicate_arrival(struck))
     return max([run.last_disturbance, *ticks])
 
@@ -86,8 +90,10 @@ class CalmProperty(Property):
 
     def _find_unrest(self) -> str:
         context = self.context
-        active = (one.action for one in context.incidents.faults if one.ended is None)
-        if faults := [one for one in active if one not in context.unstruck]:
+        active = (
+            incident.action for incident in context.incidents.faults if incident.ended is None
+        )
+        if faults := [action for action in active if action not in context.unstruck]:
             are = phrasing.verb(len(faults), "is", "are")
             return f"That is not due while {phrasing.join_words(faults, 3)} {are} in force."
         if len(context.presence.lives) < context.scenario.peers:

@@ -165,7 +165,7 @@ class Convergence(QuietProperty):
         found: list[tuple[str | None, list[int]]] = []
         for peer in sorted(peers):
             value = held.get(peer)
-            if same := next((some for other, some in found if _are_equal(value, other)), None):
+            if same := next((group for other, group in found if _are_equal(value, other)), None):
                 same.append(peer)
             else:
                 found.append((value, [peer]))
@@ -180,11 +180,11 @@ class Convergence(QuietProperty):
         return f"The copies of key {key} differ: {join_words(parts, 4)}."
 
 
-def _are_equal(one: str | None, other: str | None) -> bool:
+def _are_equal(text: str | None, other: str | None) -> bool:
     """Return whether two `repr` strings describe equal values, ignoring the order of dict items."""
-    if one == other or one is None or other is None:
-        return one == other
-    return "{" in one and len(one) == len(other) and _parsed(one) == _parsed(other)
+    if text == other or text is None or other is None:
+        return text == other
+    return "{" in text and len(text) == len(other) and _parsed(text) == _parsed(other)
 
 
 @lru_cache(maxsize=64)

@@ -65,16 +65,22 @@ class Detection(Property):
         return len(self._detected) + len(self._pending)
 
     def judge(self, now: int) -> Verdict:
-        late = [(self._due(one), one) for one in self._pending.values() if self._listing(one)]
+        late = [
+            (self._due(pending), pending)
+            for pending in self._pending.values()
+            if self._listing(pending)
+        ]
         due, crash = min(late, key=lambda pair: pair[0], default=(now, None))
         if crash and due <= now and not self._violation:
             self._violation = self._verdict_on(crash, is_missed=True)
         if self._violation:
             return self._violation
-        for one in [one for one in self._pending.values() if one.tick + self._all <= now]:
-            self._close(self._pending.pop(one.peer))
+        for expired in [
+            pending for pending in self._pending.values() if pending.tick + self._all <= now
+        ]:
+            self._close(self._pending.pop(expired.peer))
         # Until the second bound, a late message may bring a crashed peer back into a list.
-        ends = [one.tick + self._all for one in self._pending.values()]
+        ends = [pending.tick + self._all for pending in self._pending.values()]
         self.looks_again, self.open_until = bool(ends), min([due] if crash else ends or [now]) - 1
         return self._verdict_on(crash, is_missed=False) if crash else self._judge_sound()
 
@@ -88,7 +94,7 @@ class Detection(Property):
         """Return the observers that are still live members and still list the crashed peer."""
         lists = self.context.membership
         listing = (lists.listed[:, crash.peer - 1] & lists.live_members()).nonzero()[0] + 1
-        return [one for one in listing.tolist() if one in crash.observers]
+        return [peer for peer in listing.tolist() if peer in crash.observers]
 
     def _close(self, crash: _Crash) -> None:
         if crash.removals and not self._listing(crash):
@@ -104,8 +110,8 @@ class Detection(Property):
 
     def _judge_sound(self) -> Verdict:
         every = (*self._detected, *self._pending.values())
-        if not (times := [one.removals for one in every if one.removals]):
+        if not (times := [pending.removals for pending in every if pending.removals]):
             return unchecked("No listed peer has crashed and stayed down.")
-        first, last = (self._seconds(max(one[at] for one in times)) for at in (0, -1))
+        first, last = (self._seconds(max(removals[at] for removals in times)) for at in (0, -1))
         text = f"A first list dropped a crashed peer within {first}, and all within {last}."
         return holds(len(times), f"{text} {were_checked(len(times), self.unit)}")

@@ -26,13 +26,15 @@ def lacking_evidence(
     An invariant whose inputs never changed is not returned, although the run's headline names it.
     It may state that something never happens, and then correct code cannot exercise it.
     """
-    holding = {one.name for one in properties if one.standing == "holds" or one.unchanged}
-    unchecked = [one for one in properties if one.is_unchecked]
-    unchecked = [one for one in unchecked if one.name not in {faults.NAME, *holding}]
+    holding = {
+        summary.name for summary in properties if summary.standing == "holds" or summary.unchanged
+    }
+    unchecked = [summary for summary in properties if summary.is_unchecked]
+    unchecked = [summary for summary in unchecked if summary.name not in {faults.NAME, *holding}]
     if not unchecked or holding <= {Code.name}:
         return unchecked
     needed = {Invariant.name, Eventually.name, *scenario.capabilities.flawed_claims}
-    asked = (one for one in scenario.timeline if isinstance(one, ClientOperation))
-    if any(Replicas.name not in holding or not one.writes for one in asked):
+    operations = (action for action in scenario.timeline if isinstance(action, ClientOperation))
+    if any(Replicas.name not in holding or not operation.writes for operation in operations):
         needed.add(Consistency.name)
-    return [one for one in unchecked if one.name in needed]
+    return [summary for summary in unchecked if summary.name in needed]

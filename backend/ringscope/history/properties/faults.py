@@ -34,7 +34,7 @@ def judge_faults(
         by_reason[reason].append(fault)
     if not by_reason:
         return None
-    parts = [f"{_name(some)}. {why}" for why, some in by_reason.items()]
+    parts = [f"{_name(actions)}. {why}" for why, actions in by_reason.items()]
     if more := sum(map(len, [*by_reason.values()][_NAMED:])):
         parts[_NAMED:] = [f"{pluralize(more, 'more fault')} never struck."]
     return unchecked(" ".join(parts))
@@ -58,19 +58,21 @@ def _misses(
             yield fault, "Nothing read that clock meanwhile."
         else:
             yield fault, "It met no message; check ticks, peers and probability."
-    yield from ((one.action, one.reason) for one in rejected if isinstance(one.action, Fault))
-    causes = {one.action for one in run.incidents.all if one.kind == "crashed"}
-    for one in run.incidents.faults:
-        if isinstance(one.fault, SpeedFault) and one.ended == one.began:
-            yield one.fault, "It was ended in its first tick."
-        elif isinstance(one.fault, Churn) and one.fault not in causes:
-            yield one.fault, "There were no two live members."
+    yield from (
+        (event.action, event.reason) for event in rejected if isinstance(event.action, Fault)
+    )
+    causes = {incident.action for incident in run.incidents.all if incident.kind == "crashed"}
+    for incident in run.incidents.faults:
+        if isinstance(incident.fault, SpeedFault) and incident.ended == incident.began:
+            yield incident.fault, "It was ended in its first tick."
+        elif isinstance(incident.fault, Churn) and incident.fault not in causes:
+            yield incident.fault, "There were no two live members."
     scenario = run.scenario
     of_course = course_timeline(scenario, seed) if scenario.has_course_schedule else []
     for action in of_course:
         if isinstance(action, Fault) and action.tick >= scenario.ticks:
             yield action, "The course's test has that fault after the last tick; raise TICKS."
-    written = [*scenario.timeline, *(one for one in of_course if one.tick < scenario.ticks)]
+    written = [*scenario.timeline, *(line for line in of_course if line.tick < scenario.ticks)]
     yield from _idle_lines(run, written)
     lines = {*scenario.timeline} if rejected else ()
     for refusal in rejected:
@@ -83,10 +85,14 @@ def _misses(
 def _idle_lines(run: Disturbances, written: Sequence[Action]) -> Iterator[tuple[Action, str]]:
     """Yield each `HEAL` that ended no fault and each fault with probability 0, with the reason."""
     faults = run.incidents.faults
-    cut_short = {one.ended for one in faults if one.fault and one.ended != one.fault.end_tick}
+    cut_short = {
+        incident.ended
+        for incident in faults
+        if incident.fault and incident.ended != incident.fault.end_tick
+    }
     # A HEAL may cancel a restart that CHURN has planned, which also counts as an effect.
-    has_churn = any(isinstance(one.fault, Churn) for one in faults)
-    for action in (one for one in written if one.tick not in cut_short):
+    has_churn = any(isinstance(incident.fault, Churn) for incident in faults)
+    for action in (line for line in written if line.tick not in cut_short):
         if isinstance(action, Heal | HealOnly) and not has_churn:
             yield action, "No fault that it ends was in force; a crashed peer needs RESTART."
         elif 0 in (getattr(action, "probability", 1), getattr(action, "chance", 1)):

@@ -63,7 +63,7 @@ _DISTURBING: Mapping[IncidentKind, tuple[FaultImpact, str]] = {
 def disturbances(incidents: IncidentTracker, tick: int) -> list[Disturbance]:
     """Return the latest faults and peer changes before `tick`, at most `DISTURBANCES_LISTED`."""
     known = [i for i in incidents.until(tick - 1) if i.fault or i.kind in _DISTURBING]
-    return [_disturbance(one, tick) for one in known[-DISTURBANCES_LISTED:]]
+    return [_disturbance(incident, tick) for incident in known[-DISTURBANCES_LISTED:]]
 
 
 def _disturbance(incident: Incident, tick: int) -> Disturbance:
@@ -71,8 +71,8 @@ def _disturbance(incident: Incident, tick: int) -> Disturbance:
     ended = None if ended is None or ended >= tick else ended
     fault = incident.fault
     if fault is None:
-        does, what = _DISTURBING[incident.kind]
-        return Disturbance(f"peer {peer} {what}", f"peer {peer} {what}", does, peer, began, ended)
+        does, verb = _DISTURBING[incident.kind]
+        return Disturbance(f"peer {peer} {verb}", f"peer {peer} {verb}", does, peer, began, ended)
     does = fault.does
     if isinstance(fault, NetworkFault):
         members = np.array(incident.live, np.int64)
@@ -186,7 +186,7 @@ class KeyHistoryBuilder:
             if verdict := self._verdict(name, tick):
                 verdicts.append(verdict)
             yield_now()
-        verdicts.sort(key=lambda one: (one.key != key, _rank(one)))
+        verdicts.sort(key=lambda verdict: (verdict.key != key, _rank(verdict)))
         more = max(0, len(verdicts) - most)
         return KeyHistories(tick, verdicts[:most], more, disturbances(self._incidents, tick))
 
@@ -210,7 +210,11 @@ def _rank(verdict: KeyVerdict) -> tuple[bool, int, int, str]:
 
 def _workload_verdict(answers: AnswerTracker, key: str, tick: int) -> KeyVerdict | None:
     history = answers.objects[key]
-    known = {number: one for number, one in history.operations.items() if one.started < tick}
+    known = {
+        number: operation
+        for number, operation in history.operations.items()
+        if operation.started < tick
+    }
     if not known:
         return None
     order = [*takewhile(known.__contains__, history.order())]
@@ -218,7 +222,7 @@ def _workload_verdict(answers: AnswerTracker, key: str, tick: int) -> KeyVerdict
         number for number in history.mistakes if (history.operations[number].ended or 0) < tick
     ]
     if wrong:
-        misplaced = [*(one.number for one in history.mistakes[wrong[0]].others), wrong[0]]
+        misplaced = [*(other.number for other in history.mistakes[wrong[0]].others), wrong[0]]
         text, since = history.describe(wrong[0]), known[wrong[0]].ended
         return KeyVerdict(key, len(known), "violated", text, since, misplaced, order, wrong)
     if history.unchecked is None or history.unchecked >= tick:

@@ -242,7 +242,7 @@ def smallest_contradiction(calls: tuple[Call, ...], failed: Call, tick: int) -> 
     """
     for last in (failed, *(call for call in calls if call.answered and call.ended == tick)):
         undone = replace(last, outcome=None)
-        others = (one for one in calls if one.answered and _before(one).made_by(undone))
+        others = (other for other in calls if other.answered and _before(other).made_by(undone))
         for call in (last, *others):
             if found := _alone(calls, call) or _pair(calls, call):
                 return found
@@ -274,9 +274,9 @@ def _alone(calls: Sequence[Call], call: Call) -> Contradiction | None:
 def _pair(calls: Sequence[Call], call: Call) -> Contradiction | None:
     """Return a contradiction if `call` can be ordered neither before nor after some other call."""
     others = [other for other in calls if other.answered and other is not call]
-    for other in sorted(others, key=lambda one: (one.observes, -(one.ended or 0))):
+    for other in sorted(others, key=lambda answered: (answered.observes, -(answered.ended or 0))):
         if _blocked(calls, other, call) and _blocked(calls, call, other):
-            first, then = sorted((call, other), key=lambda one: one.ended or 0)
+            first, then = sorted((call, other), key=lambda answered: answered.ended or 0)
             required = _before(then)
             since = ""
             if not required.exists:
@@ -290,8 +290,8 @@ def _pair(calls: Sequence[Call], call: Call) -> Contradiction | None:
     return None
 
 
-def _may_precede(one: Call, other: Call) -> bool:
-    return other.ended is None or one.started <= other.ended
+def _may_precede(call: Call, other: Call) -> bool:
+    return other.ended is None or call.started <= other.ended
 
 
 def _blocked(calls: Sequence[Call], first: Call, then: Call) -> bool:

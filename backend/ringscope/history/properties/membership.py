@@ -52,8 +52,8 @@ class Completeness(_ListProperty):
     """Running peers form one group, in which each lists all others and no other peer."""
 
     def judge(self, now: int) -> Verdict:
-        cure = self.context.scenario.capabilities.flawed_claims.get(self.name)
-        return unchecked(cure) if cure else super().judge(now)
+        fix = self.context.scenario.capabilities.flawed_claims.get(self.name)
+        return unchecked(fix) if fix else super().judge(now)
 
     def judge_sound(self) -> Verdict:
         count = len(self.context.membership.rings().members)
@@ -122,11 +122,11 @@ class Agreement(_ListProperty):
             return None
         pair = [members[numbers.index(number)] for number in [*different][:2]]
         listed = self.context.membership.listed
-        one, other = (int(np.count_nonzero(listed[peer])) + 1 for peer in pair)
+        size, other_size = (int(np.count_nonzero(listed[peer])) + 1 for peer in pair)
         text = (
             f"There are {len(different)} different {self._noun}s among {len(members)} live "
-            f"members: that of peer {pair[0] + 1} has {one} members, "
-            f"that of peer {pair[1] + 1} has {other}."
+            f"members: that of peer {pair[0] + 1} has {size} members, "
+            f"that of peer {pair[1] + 1} has {other_size}."
         )
         return Verdict("open", text, None, "different-lists", (int(pair[0]) + 1, int(pair[1]) + 1))
 
@@ -194,10 +194,10 @@ class Accuracy(Property):
     def _reason(self, observer: int, member: int, tick: int) -> str:
         links = ((observer, member), (member, observer))
         active = self.context.faults_in_force(tick, tick)
-        for one in active:
-            if isinstance(one.action, NetworkFault) and all(
-                one.action.can_explain(CUT, *link, tick, one.live) for link in links
+        for incident in active:
+            if isinstance(incident.action, NetworkFault) and all(
+                incident.action.can_explain(CUT, *link, tick, incident.live) for link in links
             ):
                 return ": they were cut off from each other"
-        faults = " and ".join(one.action.text for one in active if one.action)
+        faults = " and ".join(incident.action.text for incident in active if incident.action)
         return f", while {faults} was active" if faults else ""

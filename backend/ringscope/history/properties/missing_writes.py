@@ -117,8 +117,8 @@ class MissingWriteTracker:
         self.count = 0
         self.unstored: OperationEnded | None = None
         self._faults, self._up = faults, faults.presence.up
-        offered = faults.scenario.capabilities
-        self.may_hide, self._has_disks = not offered.has_versions, offered.uses_disk
+        capabilities = faults.scenario.capabilities
+        self.may_hide, self._has_disks = not capabilities.has_versions, capabilities.uses_disk
         self._keys: dict[str, _Key] = defaultdict(_Key)
         self._held: dict[int, dict[str, None]] = defaultdict(dict)  # keys by peer
         #: For each unanswered write, by transaction: its start tick and the values stored for it.
@@ -153,7 +153,9 @@ class MissingWriteTracker:
             # One crash gives many keys the same deadline, so it is cached.
             last_chance = cache(partial(self._last_chance, now))
             doubts = self.in_doubt.items()
-            ticks = {key: last_chance(one.since, one.in_memory_until) for key, one in doubts}
+            ticks = {
+                key: last_chance(missing.since, missing.in_memory_until) for key, missing in doubts
+            }
             self.lost |= {key: self.in_doubt.pop(key) for key in ticks if ticks[key] <= now}
             self.next_loss = min((tick for tick in ticks.values() if tick > now), default=inf)
 
@@ -217,7 +219,9 @@ class MissingWriteTracker:
             return last_arrival(incidents, faults.presence.changed)
         # A Paxos acceptor keeps a value on its disk until a client reads it, however late that is.
         has_old_disk = any(life.remembers_since <= since for life in self._up.values())
-        if (self._has_disks and has_old_disk) or any(one.ended is None for one in incidents):
+        if (self._has_disks and has_old_disk) or any(
+            incident.ended is None for incident in incidents
+        ):
             return inf
         calm = max(faults.last_disturbance, in_memory_until)
         return last_arrival(incidents, calm) + recovery_ticks(faults.scenario)
@@ -273,11 +277,13 @@ class MissingWriteTracker:
     def _on_return(self, event: CopyStored, state: _Key) -> None:
         """Stop tracking a missing write if `event` restores it, even if only within this tick."""
         # A user's code may restore a write from its log at any time, even after it counted as lost.
-        for some in (self.on_disks, self.in_doubt, *([self.lost] if self.may_hide else ())):
-            one = some.get(event.key)
-            is_in_time = one and (one.disks or event.version[TRANSACTION] <= one.last_transaction)
-            if one and is_in_time and state.covers(event.value, one.write.started):
-                del some[event.key]
+        for by_key in (self.on_disks, self.in_doubt, *([self.lost] if self.may_hide else ())):
+            missing = by_key.get(event.key)
+            is_in_time = missing and (
+                missing.disks or event.version[TRANSACTION] <= missing.last_transaction
+            )
+            if missing and is_in_time and state.covers(event.value, missing.write.started):
+                del by_key[event.key]
 
     def _on_dropped(self, event: CopyDropped) -> None:
         state = self._keys[event.key]

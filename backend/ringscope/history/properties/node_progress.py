@@ -135,23 +135,23 @@ class Progress(CalmProperty):
             super().on_event(event)
             if self._refusals:
                 self._refusals.peers.clear()
-        elif one := self._pending.pop(event.transaction, None):
-            writes = one.writes
-            self._writers[one.key] -= writes
-            if event.outcome != "lost" and self._is_due(one.tick):
+        elif op := self._pending.pop(event.transaction, None):
+            writes = op.writes
+            self._writers[op.key] -= writes
+            if event.outcome != "lost" and self._is_due(op.tick):
                 self.mark_due(bool(self.context.presence.down))
             if event.outcome == "timeout":
-                self._timed_out(event, one)
+                self._timed_out(event, op)
             elif event.outcome != "lost":
-                self._got_answer(event.tick, one)
+                self._got_answer(event.tick, op)
                 if self._waiting:
-                    self._waiters[one.key].answer(event)
+                    self._waiters[op.key].answer(event)
                 self._answers += 1
                 self._has_succeeded |= event.outcome == "success"
                 if self._refusals and writes:
-                    self._check_refusals(self._refusals, one, event)
+                    self._check_refusals(self._refusals, op, event)
             if writes:
-                self._written[one.key] = event.tick
+                self._written[op.key] = event.tick
 
     def can_wait(self) -> bool:
         return not (self._starved or self._grantable or self._unserved or self._final)
@@ -169,16 +169,16 @@ class Progress(CalmProperty):
             return unserved
         timed_out = chain.from_iterable(self._unanswered.values())
         pending = [*self._pending.values()] if now == last else []
-        if one := next(filterfalse(self._has_to_wait, timed_out), None):
-            if self._logged.get(one.transaction) == "unclear":
-                text = f"Whether the {_name(one)} got the right result cannot be told from the log."
-                return _about(one, "open", "timeout", text)
-            text = f"The {self._ended(one)}, and none on this key has been answered since."
-            return _about(one, "open", "timeout", f"{text} {self._what_would_tell()}")
-        if one := next(filterfalse(self._has_to_wait, pending), None):
-            return _about(one, "open", "waiting-client", f"The {_name(one)} still waits.")
-        for (what, kind), silence in self._silences.items():
-            if what == "kind":
+        if op := next(filterfalse(self._has_to_wait, timed_out), None):
+            if self._logged.get(op.transaction) == "unclear":
+                text = f"Whether the {_name(op)} got the right result cannot be told from the log."
+                return _about(op, "open", "timeout", text)
+            text = f"The {self._ended(op)}, and none on this key has been answered since."
+            return _about(op, "open", "timeout", f"{text} {self._what_would_tell()}")
+        if op := next(filterfalse(self._has_to_wait, pending), None):
+            return _about(op, "open", "waiting-client", f"The {_name(op)} still waits.")
+        for (scope, kind), silence in self._silences.items():
+            if scope == "kind":
                 text = f"The {self._ended(silence.overdue[0])}, and no {kind} was ever answered."
                 return _about(silence.overdue[0], "open", "timeout", text)
         if self._last_answer < self.calm_since():
@@ -191,51 +191,51 @@ class Progress(CalmProperty):
             return unchecked(f"Clients have got answers, but {EMPTY_ANSWERS}.")
         text = "Clients have got answers since the last change of faults or peers"
         text = f"{text}, and {self._answers:,} in all."
-        for one in islice(chain(*self._unanswered.values(), pending), 1):
-            text += f" The {_name(one)} is not due, since it has to wait."
+        for op in islice(chain(*self._unanswered.values(), pending), 1):
+            text += f" The {_name(op)} is not due, since it has to wait."
         return holds(self._answers, text)
 
     def cases(self, now: int) -> int:
         return self._answers + self._timeouts
 
-    def _ended(self, one: OperationStarted) -> str:
-        has_failed = self._logged.get(one.transaction) == "fail"
-        return f"{_name(one)} {'was logged as a fail' if has_failed else 'timed out'}"
+    def _ended(self, op: OperationStarted) -> str:
+        has_failed = self._logged.get(op.transaction) == "fail"
+        return f"{_name(op)} {'was logged as a fail' if has_failed else 'timed out'}"
 
     def _what_would_tell(self) -> str:
         due = self.calm_since() + self.patience
         return self.unrest() or f"Answers are due for operations from tick {due} on."
 
-    def _got_answer(self, now: int, one: OperationStarted) -> None:
+    def _got_answer(self, now: int, op: OperationStarted) -> None:
         self._last_answer = now
-        self._unanswered.pop(one.key, None)
-        for group in _groups(one):
+        self._unanswered.pop(op.key, None)
+        for group in _groups(op):
             self._answered[group] = now
             self._silences.pop(group, None)
             self._starved.pop(group, None)
 
-    def _timed_out(self, end: OperationEnded, one: OperationStarted) -> None:
+    def _timed_out(self, end: OperationEnded, op: OperationStarted) -> None:
         now = end.tick
         self._timeouts += 1
         if end.logged:
-            self._logged[one.transaction] = end.logged
-        if self._answered.get(("key", one.key), -1) < one.tick:
-            self._unanswered.setdefault(one.key, []).append(one)
-        if one.kind in self._waiting:
-            self._late[one.transaction] = one
-        if end.logged == "unclear" or not self._is_due(one.tick):
+            self._logged[op.transaction] = end.logged
+        if self._answered.get(("key", op.key), -1) < op.tick:
+            self._unanswered.setdefault(op.key, []).append(op)
+        if op.kind in self._waiting:
+            self._late[op.transaction] = op
+        if end.logged == "unclear" or not self._is_due(op.tick):
             return
-        if self._may_wait(one.kind) and not self._is_plainly_due(now, one):
+        if self._may_wait(op.kind) and not self._is_plainly_due(now, op):
             return
-        has_rival = self._writers[one.key] or self._written.get(one.key, -1) >= one.tick
-        for group in _groups(one):
+        has_rival = self._writers[op.key] or self._written.get(op.key, -1) >= op.tick
+        for group in _groups(op):
             # A kind of operation counts as starved only if it has never been answered.
-            since = 0 if group[0] == "kind" else one.tick
+            since = 0 if group[0] == "kind" else op.tick
             if self._answered.get(group, -1) < since and group not in self._starved:
                 silence = self._silences.setdefault(group, _Silence([], []))
-                silence.overdue.append(one)
+                silence.overdue.append(op)
                 if not has_rival:
-                    silence.alone.append(one)
+                    silence.alone.append(op)
                 if evidence := self._evidence(group, silence):
                     self._starved[group] = self._violation(now, group, evidence)
 
@@ -263,20 +263,20 @@ class Progress(CalmProperty):
     def _tried(self) -> frozenset[str]:
         return waiting_kinds(self.context.scenario)
 
-    def _has_to_wait(self, one: OperationStarted) -> bool:
-        return self._may_wait(one.kind) and self._waiters[one.key].has_to_wait(one.transaction)
+    def _has_to_wait(self, op: OperationStarted) -> bool:
+        return self._may_wait(op.kind) and self._waiters[op.key].has_to_wait(op.transaction)
 
-    def _is_plainly_due(self, now: int, one: OperationStarted) -> bool:
+    def _is_plainly_due(self, now: int, op: OperationStarted) -> bool:
         """Return whether a timed-out request had no competitor and could be granted all the time.
 
         If it had competitors, but could be granted for the second half of its time, it is added to
         `_grantable` and gets the recovery time for a late answer. Other requests are exempt,
         because the node may rightly drop a request whose client has given up.
         """
-        waiters, number = self._waiters[one.key], one.transaction
+        waiters, number = self._waiters[op.key], op.transaction
         if waiters.is_alone(number):
-            return waiters.could_be_granted(number, one.tick, now)
-        if waiters.could_be_granted(number, since := (one.tick + now + 1) // 2, now):
+            return waiters.could_be_granted(number, op.tick, now)
+        if waiters.could_be_granted(number, since := (op.tick + now + 1) // 2, now):
             self._grantable[number] = since
         return False
 
@@ -287,44 +287,44 @@ class Progress(CalmProperty):
         """
         verdict, timeout = None, self.context.scenario.operation_timeout
         for number, since in [*self._grantable.items()]:
-            one = self._late[number]
+            op = self._late[number]
             # Each write extends the deadline, since it may serve a request ahead in the queue.
-            deadline = max(since + self.patience, self._waiters[one.key].changed + timeout)
-            if not self._is_due(one.tick):
+            deadline = max(since + self.patience, self._waiters[op.key].changed + timeout)
+            if not self._is_due(op.tick):
                 del self._grantable[number]
             elif now >= deadline:
                 del self._grantable[number]
-                self._blame_if_unserved(now, one, since)
+                self._blame_if_unserved(now, op, since)
             else:
                 self.open_until = min(self.open_until, deadline - 1)
-                text = f"The {self._ended(one)}, though the model could grant it from tick {since}."
-                verdict = verdict or _about(one, "open", "timeout", text).with_deadline(
+                text = f"The {self._ended(op)}, though the model could grant it from tick {since}."
+                verdict = verdict or _about(op, "open", "timeout", text).with_deadline(
                     now, deadline
                 )
         return verdict
 
     def _answered_late(self, event: OperationAnsweredLate) -> None:
-        one = self._late.pop(event.transaction)
-        waiters, timeout = self._waiters[one.key], self.context.scenario.operation_timeout
+        op = self._late.pop(event.transaction)
+        waiters, timeout = self._waiters[op.key], self.context.scenario.operation_timeout
         since = event.tick - max(self.patience, timeout)
         # The answer proves that the request was not lost, so it may predate the fault-free period.
         is_due = self._is_due(event.tick - timeout)
-        if event.outcome == "success" and is_due and max(one.tick, waiters.changed) < since:
-            self._blame_if_unserved(event.tick, one, since)
+        if event.outcome == "success" and is_due and max(op.tick, waiters.changed) < since:
+            self._blame_if_unserved(event.tick, op, since)
         waiters.answer(event)
-        self._grantable.pop(one.transaction, None)
-        if one in (timed_out := self._unanswered.get(one.key, [])):
-            timed_out.remove(one)
+        self._grantable.pop(op.transaction, None)
+        if op in (timed_out := self._unanswered.get(op.key, [])):
+            timed_out.remove(op)
 
-    def _blame_if_unserved(self, now: int, one: OperationStarted, since: int) -> None:
-        if self._unserved or self._has_to_wait(one):
+    def _blame_if_unserved(self, now: int, op: OperationStarted, since: int) -> None:
+        if self._unserved or self._has_to_wait(op):
             return
-        if self._waiters[one.key].could_be_granted(one.transaction, since, now):
+        if self._waiters[op.key].could_be_granted(op.transaction, since, now):
             text = (
-                f"The {_name(one)} has waited from tick {one.tick} to {now}, though the model "
+                f"The {_name(op)} has waited from tick {op.tick} to {now}, though the model "
                 f"could grant it in each tick from {since} on, and no fault was in the way."
             )
-            self._unserved = _about(one, "violated", "waiting-client", text)
+            self._unserved = _about(op, "violated", "waiting-client", text)
 
     # --- starved groups -------------------------------------------------------------------------
 
@@ -337,46 +337,44 @@ class Progress(CalmProperty):
             alone = [op for op in alone if answered.get(("peer", str(op.coordinator)), -1) >= calm]
             return alone if len(alone) >= _MANY and not self._may_block else ()
         if group[0] != "key":
-            return alone if len(alone) >= _MANY and len({one.kind for one in alone}) > 1 else ()
+            return alone if len(alone) >= _MANY and len({op.kind for op in alone}) > 1 else ()
         return overdue if alone or overdue[-1].tick - overdue[0].tick >= self.patience else ()
 
     def _violation(self, now: int, group: _Group, evidence: Sequence[OperationStarted]) -> Verdict:
-        one, calm = evidence[-1], self.calm_since()
+        op, calm = evidence[-1], self.calm_since()
         whom = {
             "key": "operation on this key",
-            "peer": f"operation through peer {one.coordinator}",
+            "peer": f"operation through peer {op.coordinator}",
             "writes": "write",
-            "kind": one.kind,
+            "kind": op.kind,
         }[group[0]]
         timeout = self.context.scenario.operation_timeout
-        had = "" if one.transaction in self._logged else f" and OPERATION_TIMEOUT is {timeout}"
+        had = "" if op.transaction in self._logged else f" and OPERATION_TIMEOUT is {timeout}"
         text = (
-            f"The {self._ended(one)} at tick {now}, though it began "
-            f"{pluralize(one.tick - calm, 'tick')} after the last change of faults or peers{had}. "
+            f"The {self._ended(op)} at tick {now}, though it began "
+            f"{pluralize(op.tick - calm, 'tick')} after the last change of faults or peers{had}. "
         )
         if self._last_answer < 0:
             return _about(
-                one, "violated", "never-answered", f"{text}No client had ever got an answer."
+                op, "violated", "never-answered", f"{text}No client had ever got an answer."
             )
         since = f" since tick {self._answered[group]}" if group in self._answered else ""
-        return _about(one, "violated", "timeout", f"{text}No {whom} had been answered{since}.")
+        return _about(op, "violated", "timeout", f"{text}No {whom} had been answered{since}.")
 
 
-def _about(
-    one: OperationStarted, standing: PropertyStatus, kind: VerdictKind, text: str
-) -> Verdict:
-    return Verdict(standing, text, one.key, kind, (one.coordinator,), one.transaction)
+def _about(op: OperationStarted, standing: PropertyStatus, kind: VerdictKind, text: str) -> Verdict:
+    return Verdict(standing, text, op.key, kind, (op.coordinator,), op.transaction)
 
 
-def _groups(one: OperationStarted) -> Iterator[_Group]:
-    yield "key", one.key
-    yield "peer", str(one.coordinator)
-    if one.writes:
+def _groups(op: OperationStarted) -> Iterator[_Group]:
+    yield "key", op.key
+    yield "peer", str(op.coordinator)
+    if op.writes:
         yield "writes", ""
-    yield "kind", one.kind
+    yield "kind", op.kind
 
 
-def _name(one: OperationStarted) -> str:
-    if one.request:
-        return f"request “{one.request}” (operation {one.transaction})"
-    return f"{one.kind}{f' of key {one.key}' if one.key else ''} (operation {one.transaction})"
+def _name(op: OperationStarted) -> str:
+    if op.request:
+        return f"request “{op.request}” (operation {op.transaction})"
+    return f"{op.kind}{f' of key {op.key}' if op.key else ''} (operation {op.transaction})"

@@ -70,10 +70,16 @@ class Code(_EachTick):
         return self._error is None
 
     def judge(self, now: int) -> Verdict:
-        if one := self._error:
-            place = f"{one.file}:{one.line}"
+        if error := self._error:
+            place = f"{error.file}:{error.line}"
             return Verdict(
-                "violated", one.text, None, "exception", (one.peer,), place=place, brief=one.brief
+                "violated",
+                error.text,
+                None,
+                "exception",
+                (error.peer,),
+                place=place,
+                brief=error.brief,
             )
         return self._judge_sound(now, self.context.scenario.capabilities.words.no_error)
 
@@ -95,16 +101,20 @@ class Invariant(_EachTick):
         return self._violation is None
 
     def judge(self, now: int) -> Verdict:
-        if one := self._violation:
-            return Verdict("violated", one.text, kind="false-claim", claim=one.invariant)
-        offered = self.context.scenario.capabilities
-        if cure := offered.flawed_claims.get(self.name):
-            return unchecked(cure)
-        tested = [one for n, one in enumerate(offered.invariants) if n not in self._unchanged]
+        if violation := self._violation:
+            return Verdict(
+                "violated", violation.text, kind="false-claim", claim=violation.invariant
+            )
+        capabilities = self.context.scenario.capabilities
+        if fix := capabilities.flawed_claims.get(self.name):
+            return unchecked(fix)
+        tested = [
+            claim for n, claim in enumerate(capabilities.invariants) if n not in self._unchanged
+        ]
         verdict = self._judge_sound(now, _sentences(tested))
         if verdict.standing != "holds" or not self._unchanged:
             return verdict
-        unchanged = tuple(offered.invariants[number] for number in self._unchanged)
+        unchanged = tuple(capabilities.invariants[number] for number in self._unchanged)
         text = describe_unchanged(unchanged)
         if tested:
             return verdict._replace(text=f"{verdict.text} {text}", unchanged=unchanged)
@@ -231,8 +241,8 @@ class Eventually(QuietProperty):
         return len(self._claims)
 
     def _judge_true(self, now: int) -> Verdict:
-        if cure := self.context.scenario.capabilities.flawed_claims.get(self.name):
-            return unchecked(cure)
+        if fix := self.context.scenario.capabilities.flawed_claims.get(self.name):
+            return unchecked(fix)
         if self._true_since is None and not self.context.have_acted:
             self.looks_again, self.open_until = True, now
             return unchecked(IDLE)
@@ -241,4 +251,4 @@ class Eventually(QuietProperty):
 
 
 def _sentences(claims: Sequence[str]) -> str:
-    return " ".join(one if one.endswith((".", "!", "?")) else f"{one}." for one in claims)
+    return " ".join(claim if claim.endswith((".", "!", "?")) else f"{claim}." for claim in claims)

@@ -38,20 +38,20 @@ class Obstacle(NamedTuple):
         """
         return inf if self.incident.ended is None else self.incident.ended + self.delay
 
-    def is_between(self, one: int, other: int) -> bool:
+    def is_between(self, peer: int, other: int) -> bool:
         """Return whether the fault can affect messages between two peers, in either direction."""
         fault = self.incident.fault
         if isinstance(fault, NetworkFault):
-            return _is_between(fault, self.incident.live, one, other)
-        return self.incident.peer in (one, other)
+            return _is_between(fault, self.incident.live, peer, other)
+        return self.incident.peer in (peer, other)
 
 
 @lru_cache(maxsize=1024)
-def _is_between(fault: NetworkFault, live: tuple[int, ...], one: int, other: int) -> bool:
-    peers = np.arange(1, max(one, other, *live) + 1)
+def _is_between(fault: NetworkFault, live: tuple[int, ...], peer: int, other: int) -> bool:
+    peers = np.arange(1, max(peer, other, *live) + 1)
     effect = fault.effect(Peers(peers, np.array(live)))
     rows, ends, _ = compile_effects([(0, effect)], peers)
-    links = (one - 1, other - 1), (other - 1, one - 1)
+    links = (peer - 1, other - 1), (other - 1, peer - 1)
     return any(applies_to_link(rows, ends, 0, *link, effect.rhythm[0]) for link in links)
 
 
@@ -80,21 +80,21 @@ def last_arrival(faults: Sequence[Incident], sent: float) -> float:
     """
     delays: list[tuple[int, float, Effect]] = []
     waits: list[tuple[int, float, float]] = []
-    for one in faults:
-        fault, ended = one.fault, inf if one.ended is None else one.ended
+    for incident in faults:
+        fault, ended = incident.fault, inf if incident.ended is None else incident.ended
         if isinstance(fault, SpeedFault):
-            waits.append((one.began, ended, fault.pace - 1 if fault.pace else inf))
+            waits.append((incident.began, ended, fault.pace - 1 if fault.pace else inf))
         elif isinstance(fault, NetworkFault):
-            effect = _effect(fault, one.live)
+            effect = _effect(fault, incident.live)
             if effect.clogged:
-                waits.append((one.began, ended, inf))
+                waits.append((incident.began, ended, inf))
             if effect.late[1]:
-                delays.append((one.began, ended, effect))
+                delays.append((incident.began, ended, effect))
 
     def delay_at(tick: float) -> int:
         active = [effect for began, ended, effect in delays if began <= tick < ended]
-        of_copy = max((one.late[1] for one in active if one.copies), default=0)
-        return of_copy + sum(one.late[1] for one in active if not one.copies)
+        of_copy = max((effect.late[1] for effect in active if effect.copies), default=0)
+        return of_copy + sum(effect.late[1] for effect in active if not effect.copies)
 
     # A message sent in the last tick of a delay may arrive after all later messages.
     ticks = [sent, *(min(sent, ended - 1) for _, ended, _ in delays)]

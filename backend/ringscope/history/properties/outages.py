@@ -123,13 +123,17 @@ class Outages:
         if life and not life.is_leaving:  # The peer has taken part in hand-overs until now.
             running = running | {event.peer}
 
-        def is_settled(one: Life) -> bool:
-            return one.origin == "first" or self._had_time(one.started, now, running)
+        def is_settled(incarnation: Life) -> bool:
+            return incarnation.origin == "first" or self._had_time(
+                incarnation.started, now, running
+            )
 
         if not self.has_happened and self._has_witnesses(running):
             lives = self._peers.lives
             self._unadmitted -= {p for p in self._unadmitted & running if is_settled(lives[p])}
-        admitted = (one for p, one in self._peers.up.items() if p not in self._unadmitted)
+        admitted = (
+            incarnation for p, incarnation in self._peers.up.items() if p not in self._unadmitted
+        )
         oldest = [*islice(admitted, self._quorum)]
         # Fewer peers than a quorum cannot know what a peer that they never met has done.
         if life and not is_settled(life):

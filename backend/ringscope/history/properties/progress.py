@@ -120,15 +120,15 @@ class Progress(Property):
         return not (has_news or self._timed_out or self._wait or self._short.due is not None)
 
     def judge(self, now: int) -> Verdict:
-        for one in self._timed_out:
-            if self._violation is None and not self._may_time_out(one, now):
+        for operation in self._timed_out:
+            if self._violation is None and not self._may_time_out(operation, now):
                 self._violation = Verdict(
                     "violated",
-                    self._describe(one, now),
-                    one.key,
+                    self._describe(operation, now),
+                    operation.key,
                     "timeout",
-                    (one.coordinator,),
-                    one.transaction,
+                    (operation.coordinator,),
+                    operation.transaction,
                 )
         self._timed_out.clear()
         if self._has_news and self._is_in_use:
@@ -191,10 +191,12 @@ class Progress(Property):
             return True
         if len(self._reachable(operation)) < self._peers.quorum(operation.quorum):
             return True
-        rivals = [one for one in self._recent_writers(operation.key, now) if one is not operation]
+        rivals = [
+            writer for writer in self._recent_writers(operation.key, now) if writer is not operation
+        ]
         if now - operation.tick < self._ticks_needed(operation) + (LEASE_TICKS if rivals else 0):
             return True
-        if any(len(self._reachable(one)) < len(one.replicas) for one in rivals):
+        if any(len(self._reachable(writer)) < len(writer.replicas) for writer in rivals):
             return True
         if self._outages.has_happened and self.context.scenario.rules < 8:
             self._is_silent = self._has_news = True
@@ -203,7 +205,7 @@ class Progress(Property):
     def _ticks_needed(self, operation: OperationStarted) -> int:
         """Return how many ticks the rounds of `operation` may take without a competing writer."""
         context = self.context
-        ends = (one.cleared for one in context.obstacles)
+        ends = (obstacle.cleared for obstacle in context.obstacles)
         busy = max(self._written.get(operation.key, 0), self._changed or 0, *ends)
         is_quiet = busy + context.limits.write <= operation.tick
         return QUIET_READ_TICKS if is_quiet else ROUNDS_TICKS
@@ -215,9 +217,9 @@ class Progress(Property):
         if writers and writers[0].tick < first:
             # A fault may have held the query of an older writer until now.
             first = min([first, *(
-                one.began - context.scenario.operation_timeout
-                for one in context.obstacles
-                if one.cleared > first
+                obstacle.began - context.scenario.operation_timeout
+                for obstacle in context.obstacles
+                if obstacle.cleared > first
             )])  # fmt: skip
         while writers and writers[0].tick < first:
             writers.popleft()
@@ -225,11 +227,15 @@ class Progress(Property):
 
     def _reachable(self, operation: OperationStarted) -> list[int]:
         """Return the replicas with a fault-free link to the coordinator since `operation` began."""
-        obstacles = [one for one in self.context.obstacles if one.cleared > operation.tick]
+        obstacles = [
+            obstacle for obstacle in self.context.obstacles if obstacle.cleared > operation.tick
+        ]
         return [
             replica
             for replica in sorted(operation.replicas)
-            if not any(one.is_between(operation.coordinator, replica) for one in obstacles)
+            if not any(
+                obstacle.is_between(operation.coordinator, replica) for obstacle in obstacles
+            )
         ]
 
     def _is_settled(self, tick: int) -> bool:
@@ -253,7 +259,9 @@ class Progress(Property):
             return False
         if since is None:
             return True
-        last = max([since, *(one.cleared for one in context.obstacles if not one.delay)])
+        last = max(
+            [since, *(obstacle.cleared for obstacle in context.obstacles if not obstacle.delay)]
+        )
         return last < tick and context.deadline(int(last), context.limits.handover) <= tick
 
     def _had_time(self, since: int | None, tick: int, running: Collection[int]) -> bool:
@@ -265,9 +273,9 @@ class Progress(Property):
         if since is None:
             return True
         context, undisturbed = self.context, float(since)
-        for one in context.obstacles:
-            if one.began < undisturbed + context.limits.handover:
-                undisturbed = max(undisturbed, one.cleared)
+        for obstacle in context.obstacles:
+            if obstacle.began < undisturbed + context.limits.handover:
+                undisturbed = max(undisturbed, obstacle.cleared)
         if undisturbed + context.limits.handover <= tick:
             return True
         # The members take turns as relays, one for each tick.
@@ -277,9 +285,11 @@ class Progress(Property):
 
     def _has_relay(self, since: int, running: Collection[int]) -> bool:
         """Return whether some peer's links to all others have been fault-free from tick `since`."""
-        obstacles = [one for one in self.context.obstacles if one.cleared > since]
+        obstacles = [obstacle for obstacle in self.context.obstacles if obstacle.cleared > since]
         peers = sorted(running)
         return 2 < len(peers) <= _MAX_RELAYING and any(
-            not any(one.is_between(relay, p) for p in peers if p != relay for one in obstacles)
+            not any(
+                obstacle.is_between(relay, p) for p in peers if p != relay for obstacle in obstacles
+            )
             for relay in peers
         )

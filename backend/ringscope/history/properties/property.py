@@ -228,16 +228,16 @@ class Disturbances:
     def faults_in_force(self, first: int, last: int) -> list[Incident]:
         """Return the faults active in ticks `first` to `last`, except those without any effect."""
         active = self.incidents.faults_during(first, last)
-        return [one for one in active if one.action not in self.unstruck]
+        return [incident for incident in active if incident.action not in self.unstruck]
 
     def too_many_down(self) -> str:
         """Return a clause like "peer 2 is down" if more peers are down than tolerated, else ""."""
-        presence, claim = self.presence, self.scenario.capabilities.recovery
+        presence, recovery = self.presence, self.scenario.capabilities.recovery
         down = sorted(presence.down)
-        if len(down) <= claim.may_be_down(len(presence.lives)) or not down:
+        if len(down) <= recovery.may_be_down(len(presence.lives)) or not down:
             return ""
         text = f"{phrasing.peer_list(down, 6)} {phrasing.verb(len(down), 'is', 'are')} down"
-        if claim.tolerates or not presence.up:
+        if recovery.tolerates or not presence.up:
             return text
         return f"{text}, unless the class sets tolerates = {len(down)}"
 
@@ -285,10 +285,14 @@ class PropertyContext(Disturbances):
         past faults have arrived. Active delays extend it for each hop, and active message loss
         extends it by the expected number of attempts per round trip.
         """
-        active = [one for one in self.obstacles if one.incident.ended is None]
-        late = [int(one.cleared) for one in self.obstacles if one.delay and one not in active]
-        ticks += self.limits.hops * sum(one.delay for one in active)
-        arriving = 1 - max((one.loss for one in active), default=0.0)
+        active = [obstacle for obstacle in self.obstacles if obstacle.incident.ended is None]
+        late = [
+            int(obstacle.cleared)
+            for obstacle in self.obstacles
+            if obstacle.delay and obstacle not in active
+        ]
+        ticks += self.limits.hops * sum(obstacle.delay for obstacle in active)
+        arriving = 1 - max((obstacle.loss for obstacle in active), default=0.0)
         return max([start, *late]) + ceil(ticks / arriving**2)
 
 

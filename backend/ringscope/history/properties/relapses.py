@@ -139,7 +139,7 @@ class _StaysTrue(LivenessProperty):
         return now > context.deadline(self.quiet_since(problem), ticks)
 
     def _active_obstacles(self) -> list[Obstacle]:
-        return [one for one in self.context.obstacles if one.incident.ended is None]
+        return [obstacle for obstacle in self.context.obstacles if obstacle.incident.ended is None]
 
     def _lists_stopped_peer(self, problem: Verdict) -> bool:
         return problem.kind == "still-listed" and problem.peers[1] in self.context.presence.down

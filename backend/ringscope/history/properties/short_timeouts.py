@@ -82,10 +82,14 @@ class ShortTimeouts:
         Returns the tick in which to try again if that cannot be decided yet, and None otherwise.
         """
         scenario, writers = self._context.scenario, self._writers.get(operation.key, ())
-        is_delayed = any(one.delay and one.cleared > operation.tick for one in self._obstacles())
+        is_delayed = any(
+            obstacle.delay and obstacle.cleared > operation.tick for obstacle in self._obstacles()
+        )
         if not is_delayed and scenario.operation_timeout >= _TICKS_PER_ROUND * _MOST_ROUNDS:
             return None  # Without a delay, the rounds either end in time or never.
-        has_rival = any(self._is_rival(one, operation) for one in writers if one is not operation)
+        has_rival = any(
+            self._is_rival(writer, operation) for writer in writers if writer is not operation
+        )
         rounds = OPERATIONS[operation.kind].rounds
         end = self._end(operation, _MOST_ROUNDS if self._has_past and not has_rival else rounds)
         if end == inf or (needed := int(end) - operation.tick) <= scenario.operation_timeout:
@@ -106,17 +110,21 @@ class ShortTimeouts:
 
         With `awaits_all`, a round lasts until all reachable replicas have replied.
         """
-        obstacles = [one for one in self._obstacles() if one.cleared > operation.tick]
+        obstacles = [
+            obstacle for obstacle in self._obstacles() if obstacle.cleared > operation.tick
+        ]
         first, coordinator = operation.tick, operation.coordinator
-        slow = [one for one in obstacles if isinstance(one.incident.fault, SpeedFault)]
+        slow = [
+            obstacle for obstacle in obstacles if isinstance(obstacle.incident.fault, SpeedFault)
+        ]
         links = {
             peer: [x for x in obstacles if x not in slow and x.is_between(coordinator, peer)]
             for peer in operation.replicas
         }
 
         def turn(peer: int, tick: float) -> float:
-            own = [one for one in slow if one.incident.peer == peer]
-            return _after(own, first, tick) if own else tick
+            slowdowns = [obstacle for obstacle in slow if obstacle.incident.peer == peer]
+            return _after(slowdowns, first, tick) if slowdowns else tick
 
         def reply(replica: int, sent: float) -> float:
             answered = turn(replica, _after(links[replica], first, sent) + 1)
@@ -136,18 +144,20 @@ class ShortTimeouts:
         This includes faults that have matched no message, since they might with a longer timeout.
         """
         kinds = self._context.scenario.capabilities.messages or ()
-        for one in self._context.incidents.faults[len(self._found) :]:
-            meets_store = not isinstance(one.fault, MessageFault) or one.fault.message in kinds
-            self._found.append(find_obstacle(one) if meets_store else None)
+        for incident in self._context.incidents.faults[len(self._found) :]:
+            meets_store = (
+                not isinstance(incident.fault, MessageFault) or incident.fault.message in kinds
+            )
+            self._found.append(find_obstacle(incident) if meets_store else None)
         return filter(None, self._found)
 
     @property
     def _has_past(self) -> bool:
         """Whether an incident other than a delay or a first join may have left stale versions."""
-        delays = {one.incident for one in self._obstacles() if one.delay}
+        delays = {obstacle.incident for obstacle in self._obstacles() if obstacle.delay}
         return any(
-            one not in delays and not (one.kind == "joined" and one.action is None)
-            for one in self._context.incidents.all
+            incident not in delays and not (incident.kind == "joined" and incident.action is None)
+            for incident in self._context.incidents.all
         )
 
 
@@ -157,16 +167,18 @@ def _after(obstacles: Sequence[Obstacle], first: int, last: float) -> float:
     The result is infinite if an obstacle may block or lose a message.
     """
     met, moments = [], [last]
-    for one in obstacles:
-        if one.began <= last:
-            if last == inf or not one.delay:
+    for obstacle in obstacles:
+        if obstacle.began <= last:
+            if last == inf or not obstacle.delay:
                 return inf
-            met.append(one)
+            met.append(obstacle)
             # A message sent in the last tick of a long delay may arrive after later messages.
-            if (end := one.incident.ended) is not None and first < end <= last:
+            if (end := obstacle.incident.ended) is not None and first < end <= last:
                 moments.append(end - 1)
     latest = last
     for tick in moments if met else ():
-        delays = [one.delay for one in met if one.incident.is_active(int(tick), int(tick))]
+        delays = [
+            obstacle.delay for obstacle in met if obstacle.incident.is_active(int(tick), int(tick))
+        ]
         latest = max(latest, tick + sum(delays))
     return latest

@@ -54,7 +54,13 @@ class _CallRules(dict[str, CallRule]):
         except RefusedError:
             self[kind] = CallRule(exists=False, stores=True, is_plain=True)
         else:
-            self[kind] = CallRule(True, found.reads, model.value == "new", not model.value, True)
+            self[kind] = CallRule(
+                exists=True,
+                reads=found.reads,
+                stores=model.value == "new",
+                deletes=not model.value,
+                is_plain=True,
+            )
         return self[kind]
 
 

@@ -309,7 +309,7 @@ class Consistency(Property):
         first = min(call.started for call in calls)
         last = max(call.ended or call.started for call in calls)
         active = self.context.faults_in_force(first, last)
-        faults = list(dict.fromkeys(one.action.text for one in active if one.action))
+        faults = list(dict.fromkeys(incident.action.text for incident in active if incident.action))
         if not faults:
             return ""
         were = phrasing.verb(len(faults), "was", "were")

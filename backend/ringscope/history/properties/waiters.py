@@ -51,11 +51,11 @@ def _tried(bare: Scenario) -> frozenset[str]:
     ends: list[OperationEnded] = []
     with silence(), code.shared.as_loaded(), suppress(ScenarioError):
         draws = Draws(workload, 1)
-        asked = [draws.draw(tick, None) for tick in ticks]
-        trial = bare.with_(ticks=max(ticks, default=0) + gap).with_actions(asked)
+        requests = [draws.draw(tick, None) for tick in ticks]
+        trial = bare.with_(ticks=max(ticks, default=0) + gap).with_actions(requests)
         RunInputs.of(trial).play([SimpleNamespace(handlers={OperationEnded: ends.append})])
-    refused = {one.kind for one in ends if one.outcome == "failure"}
-    unanswered = {one.kind for one in ends if one.outcome in ("timeout", "lost")}
+    refused = {end.kind for end in ends if end.outcome == "failure"}
+    unanswered = {end.kind for end in ends if end.outcome in ("timeout", "lost")}
     return workload.waiting - (refused - unanswered)
 
 
@@ -83,31 +83,39 @@ class Waiters:
         """Record the start of an operation."""
         arguments = self._workload.arguments(event.kind, event.operands)
         asked = event.transaction, event.kind, arguments, event.request
-        one = self._unanswered[event.transaction] = Operation(*asked, event.coordinator, event.tick)
-        self._news.append((one, False))
+        operation = self._unanswered[event.transaction] = Operation(
+            *asked, event.coordinator, event.tick
+        )
+        self._news.append((operation, False))
 
     def answer(self, event: OperationEnded | OperationAnsweredLate) -> None:
         """Record the answer to an operation, which may arrive after its timeout."""
-        one = self._unanswered.pop(event.transaction)
-        one.ended, one.outcome, one.text = event.tick, event.outcome, event.value or "null"
-        self._news.append((one, True))
-        if event.outcome == "success" and not self._workload.operations[one.kind].reads:
+        operation = self._unanswered.pop(event.transaction)
+        operation.ended, operation.outcome, operation.text = (
+            event.tick,
+            event.outcome,
+            event.value or "null",
+        )
+        self._news.append((operation, True))
+        if event.outcome == "success" and not self._workload.operations[operation.kind].reads:
             self.changed = event.tick
 
     def has_to_wait(self, transaction: int) -> bool:
         """Return whether the model now refuses this request, or one that may be ahead of it."""
-        one = self._unanswered[transaction]
+        request = self._unanswered[transaction]
 
         def ask(checker: Linearizable) -> bool:
-            others = self._others(one)
-            return checker.refuses(one) or any(checker.holds_up(other, one) for other in others)
+            others = self._others(request)
+            return checker.refuses(request) or any(
+                checker.holds_up(other, request) for other in others
+            )
 
         return self._ask(ask)
 
     def is_alone(self, transaction: int) -> bool:
         """Return whether no other request may be waiting, and no write succeeded in its time."""
-        one = self._unanswered[transaction]
-        return self.changed < one.started and not any(self._others(one))
+        request = self._unanswered[transaction]
+        return self.changed < request.started and not any(self._others(request))
 
     def could_be_granted(self, transaction: int, since: int, now: int) -> bool:
         """Return whether the model must grant the request throughout ticks `since` to `now`.
@@ -116,12 +124,14 @@ class Waiters:
         effect without its client knowing. Later unanswered requests are ignored, because their
         clients have not been served either.
         """
-        one = self._unanswered[transaction]
-        in_vain = {other for other in self._unanswered.values() if other.number >= one.number}
-        return self._ask(lambda checker: not checker.could_refuse(one, since, now, in_vain))
+        request = self._unanswered[transaction]
+        in_vain = {other for other in self._unanswered.values() if other.number >= request.number}
+        return self._ask(lambda checker: not checker.could_refuse(request, since, now, in_vain))
 
-    def _others(self, one: Operation) -> Iterator[Operation]:
-        return (op for op in self._unanswered.values() if op is not one and self._may_wait(op.kind))
+    def _others(self, request: Operation) -> Iterator[Operation]:
+        return (
+            op for op in self._unanswered.values() if op is not request and self._may_wait(op.kind)
+        )
 
     def _ask(self, question: Callable[[Linearizable], bool]) -> bool:
         """Update the checker and call `question` with it. Return False if the state is unknown."""
@@ -129,11 +139,11 @@ class Waiters:
             if self._is_known:
                 checker = self._checker = self._checker or Linearizable(self._workload)
                 while self._news and self._is_known:
-                    one, has_ended = self._news.popleft()
+                    operation, has_ended = self._news.popleft()
                     if has_ended:
-                        self._is_known = checker.check(one) is None
+                        self._is_known = checker.check(operation) is None
                     else:
-                        checker.begin(one)
+                        checker.begin(operation)
                 if self._is_known:
                     return question(checker)
         except (TooHardError, WorkloadError):  # The consistency property reports these errors.
