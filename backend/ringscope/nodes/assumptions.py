@@ -176,9 +176,7 @@ def assumptions_of(
     ]
     if found:
         return found[0]
-    if is_used("Assumptions") or any(
-        type(value) is Assumptions for value in module_globals.values()
-    ):
+    if is_used("Assumptions") or any(type(var) is Assumptions for var in module_globals.values()):
         notes.append(
             f"{name}: its Assumptions declare nothing there; write assumes = rs.Assumptions(...) "
             "in the class, outside its methods"

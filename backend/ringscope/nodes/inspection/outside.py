@@ -114,9 +114,9 @@ def only_prints(source: str, line: int, other_files: str = "") -> bool:
     except SyntaxError:
         return False
     for node in ast.walk(scope):  # Outer functions come first, so the innermost one wins.
-        if isinstance(node, ast.FunctionDef) and node.body[0].lineno <= line <= (
-            node.end_lineno or 0
-        ):
+        if not isinstance(node, ast.FunctionDef):
+            continue
+        if node.body[0].lineno <= line <= (node.end_lineno or 0):
             scope = node
     statements = [child for child in ast.walk(scope) if isinstance(child, ast.stmt)]
     outer = {*re.findall(r"\w+", other_files if isinstance(scope, ast.Module) else "")}

@@ -50,9 +50,7 @@ def silence() -> Iterator[None]:
         # Remove new log handlers, because the real run will add them again. Keep them if a module
         # was imported, since an import that adds a handler runs only once.
         for logger in _loggers() if len(sys.modules) == modules else ():
-            for handler in [
-                added for added in logger.handlers if added not in handlers.get(logger, ())
-            ]:
+            for handler in [new for new in logger.handlers if new not in handlers.get(logger, ())]:
                 logger.removeHandler(handler)
                 handler.close()
 

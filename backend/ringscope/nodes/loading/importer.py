@@ -137,14 +137,10 @@ class NodeImporter:
         fromlist: Sequence[str] = (),
         level: int = 0,
     ) -> ModuleType:
-        resolved = name if level else self._own_name(name)
-        with (
-            nullcontext()
-            if level or resolved in sys.modules
-            else self.outside.watching(is_on=False)
-        ):
-            module = builtins.__import__(resolved, globals, locals, fromlist, level)
-        if resolved != name and not fromlist:
+        real = name if level else self._own_name(name)
+        with nullcontext() if level or real in sys.modules else self.outside.watching(is_on=False):
+            module = builtins.__import__(real, globals, locals, fromlist, level)
+        if real != name and not fromlist:
             return sys.modules[self._own_name(name.partition(".")[0])]
         return self._importlib if module is importlib else module
 
