@@ -1,12 +1,17 @@
 """Ringscope: a fault-tolerant key-value store on an emulated network, to watch, break and grade.
 
-`import ringscope as rs` is the library: `load` and vary a scenario, `run` it and examine the run,
-`serve` the live dashboard, `grade` by the course's rules, `sweep` over parameters and seeds, and
-`hunt` for a run that violates a guarantee.  `Cluster` is a run that you step yourself; `events` has
-what can happen in one.  Derive from `Node` to write a peer of your own, and from `Workload` to give
-it operations of its own; a `Look` draws it, a `RingLayout` places it, and `Assumptions` say what it
-is written for.  Derive from `Program` to let the peers run an ordinary program with sockets and
-threads.  Each name loads its module when it is first used.
+Use the library with `import ringscope as rs`:
+
+- `load` reads a scenario that you can vary, and `run` runs it so that you can examine the result.
+- `serve` opens the live dashboard, and `grade` applies the course's grading.
+- `sweep` runs many settings and seeds, and `hunt` searches for a run that violates a guarantee.
+- `Cluster` is a run that you advance tick by tick, and `events` lists what can happen in a run.
+
+To write your own peer, subclass `Node`. A `Workload` defines its operations, a `Look` draws it, a
+`RingLayout` places it on the ring, and `Assumptions` state which faults it is written for. Subclass
+`Program` to run an ordinary program with sockets and threads on each peer.
+
+Each name imports its module on first use.
 """
 
 import sys
@@ -42,11 +47,12 @@ if TYPE_CHECKING:
     from ringscope.simulation.cluster import Cluster as Cluster
     from ringscope.workloads.workload import Workload as Workload
 
-#: Runs do not depend on it, see `ringscope.scenario.rules`.
+#: The release number. Runs do not depend on it, but on `ringscope.scenario.rules`.
 __version__ = "0.11.0"
 
 sys.meta_path.insert(0, OldPaths())
 
+#: The module that defines each public class and function.
 _HOMES = {
     "Assumptions": "nodes.assumptions",
     "Cell": "nodes.look",
@@ -70,6 +76,7 @@ _HOMES = {
     "sweep": "notebook.sweep",
 }
 
+#: The modules that are public under a short name.
 _MODULES = {
     "events": "events",
     "measures": "history.measures",

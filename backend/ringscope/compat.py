@@ -1,7 +1,8 @@
-"""Other releases: old paths of modules, old names of users' methods, and workers of a cluster.
+"""Compatibility between releases: old module paths, old method names, and remote workers.
 
-A moved module or package has a line in `MOVED`; a renamed function or class has an alias at the end
-of its module.  `tests/compatibility/` runs the programs that the manual of each release showed.
+When you move a module or package, add it to `MOVED`. When you rename a released function or class,
+add an alias at the end of its module. `tests/compatibility/` runs the example programs from the
+manual of each release.
 """
 
 import sys
@@ -14,7 +15,8 @@ from typing import Any, TypeVar
 
 import ringscope
 
-#: Today's path by the old one.  The line of a package holds for all in it that has no line itself.
+#: Maps each old module path to the current one. An entry for a package also covers its modules,
+#: unless they have their own entries.
 MOVED = {
     "ringscope.cli.grade_submissions": "ringscope.cli.grade_log",
     "ringscope.course.lessons": "ringscope.teaching.lessons",
@@ -103,7 +105,7 @@ Result = TypeVar("Result")
 
 
 def new_path(path: str) -> str | None:
-    """Return where the module `path` has been moved; None if it has not."""
+    """Return the current path of the module that was at `path`, or None if it has not moved."""
     old = path
     while old and old not in MOVED:
         old = old.rpartition(".")[0]
@@ -111,13 +113,14 @@ def new_path(path: str) -> str | None:
 
 
 class OldPaths:
-    """A finder and loader for `sys.meta_path` that makes an old path a second name of its module.
+    """An import hook that makes the old path of a moved module an alias of the current module.
 
-    It has to come first, or the files of a moved package would be executed again under old names.
+    It must be first in `sys.meta_path`. Otherwise the files of a moved package would be executed a
+    second time under their old names.
     """
 
     def find_spec(self, name: str, *_: object, **__: object) -> ModuleSpec | None:
-        """Return how to import `name`, if it is an old path of a module that exists."""
+        """Return a module spec if `name` is the old path of an existing module, else None."""
         if (new := new_path(name)) is None or (spec := _find_spec(new)) is None:
             return None
         is_package = spec.submodule_search_locations is not None
@@ -125,40 +128,41 @@ class OldPaths:
         return ModuleSpec(name, loader, origin=spec.origin, is_package=is_package)
 
     def create_module(self, spec: ModuleSpec) -> None:
-        """Let Python make a placeholder, which `exec_module` replaces."""
+        """Return None, so that Python creates a placeholder module for `exec_module` to replace."""
 
     def exec_module(self, placeholder: ModuleType) -> None:
-        """Put today's module in the place of `placeholder`."""
+        """Replace `placeholder` in `sys.modules` with the module at its current path."""
         old = placeholder.__name__
         new = str(new_path(old))
         sys.modules[old] = import_module(new)
-        # A later import of `old.run` would bind that module over a function `run` of the package.
+        # Alias the loaded submodules too. Otherwise a later import of `old.run` would overwrite a
+        # function `run` in the package with that module.
         for name, module in [*sys.modules.items()]:
             if name.startswith(f"{new}.") and new_path(path := old + name[len(new) :]) == name:
                 sys.modules.setdefault(path, module)
-        # `from old import part` seeks only in today's package.
+        # `from old import part` looks only in the current package, so import the moved parts.
         for path in MOVED:
             if path.rpartition(".")[0] == old:
                 import_module(path)
 
     def get_code(self, name: str) -> Any:
-        """Return the code that `python -m` runs."""
+        """Return the code of the moved module, so that `python -m` works with its old path."""
         spec: Any = _find_spec(str(new_path(name)))
         return spec.loader.get_code(spec.name)
 
 
 def _find_spec(name: str) -> ModuleSpec | None:
-    from importlib.util import find_spec  # only programs with old paths pay for this import
+    from importlib.util import find_spec  # Only programs with old paths pay for this import.
 
     return find_spec(name)
 
 
 class ReleaseError(RuntimeError):
-    """A worker has another release of Ringscope than its client."""
+    """A worker runs a different release of Ringscope than its client."""
 
 
 def same_release(work: Callable[..., Result]) -> Callable[..., Result]:
-    """Return `work` for an executor; a worker with another release raises `ReleaseError`."""
+    """Wrap `work` so that it raises `ReleaseError` on a worker with another Ringscope release."""
     return partial(_call_in_release, ringscope.__version__, work)
 
 
@@ -172,7 +176,10 @@ def _call_in_release(release: str, work: Callable[..., Result], *arguments: obje
 
 
 def link_method_names(cls: type, old: str, new: str) -> None:
-    """Let `old` and `new` both name the method that `cls` has under either of them."""
+    """Make a renamed method of `cls` available under both its `old` and its `new` name.
+
+    The definition in the most derived class wins, so a user's subclass may override either name.
+    """
     for defined in map(vars, cls.__mro__):
         if new in defined or old in defined:
             method = defined[new] if new in defined else defined[old]

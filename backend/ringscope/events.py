@@ -1,11 +1,11 @@
-"""Every observable fact of a run, typed and frozen.
+"""The events of a run: typed, immutable records of everything that can be observed.
 
-An event says what happened, in the past tense, at a tick.  Everything that a person sees (dbg.log,
-recording, grade, page, plot) is computed from these events, so no two views can disagree.  Events
-do not depend on their consumers, and refer to nothing that can still change.
+An event states what happened at a tick, and is named in the past tense. All output (dbg.log,
+recordings, grades, the dashboard and plots) is computed from these events, so no two views can
+disagree. Events do not depend on their consumers, and refer to nothing that can still change.
 
-Peers are numbered from 1 to N, as in their address `id.0.0.0:0`.  Membership and message events are
-one per tick, with columns of equal length (a join of N peers is N² facts).
+Peers are numbered from 1 to N, as in their address `id.0.0.0:0`. Membership changes and messages
+are batched into events with parallel lists, because N joining peers cause N² changes.
 """
 
 from collections.abc import Mapping, Sequence
@@ -25,16 +25,19 @@ WaitReason = Literal["outage", "hand-over"]
 
 
 class Event(msgspec.Struct, frozen=True, gc=False, tag_field="event", tag=True):
-    """A fact.  `tick`: when it happened, in ticks since the start of the run."""
+    """The base class of all events. `tick` is when the event happened, counted from 0."""
 
     tick: int
 
 
 class RunStarted(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
-    """The first event of every run: all inputs needed to compute it again.
+    """A run started. This is the first event, and has the inputs needed to repeat the run.
 
-    scenario: the text of the `.conf`; engine: the rules that the run is played by.
-    peers_log: its peers write dbg.log's lines about members and results, see `PeerLogged`.
+    Attributes:
+        scenario: The text of the `.conf` file.
+        engine: The version of the simulation's rules.
+        peers_log: Whether the peers write their own lines of dbg.log about members and results. See
+            `PeerLogged`.
     """
 
     name: str
@@ -47,9 +50,10 @@ class RunStarted(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
 
 
 class ActionApplied(Event, frozen=True, gc=False, tag=True):
-    """An action took effect; recorded as its `line`, for example `AT 120 FAIL 3`.
+    """An action took effect. In JSON it is its scenario `line`, such as `AT 120 FAIL 3`.
 
-    injected: a person added it while the run played; otherwise it is part of the scenario.
+    `injected` is true if a user added the action during the run, and false if it is in the
+    scenario.
     """
 
     action: Action = msgspec.field(name="line")
@@ -57,7 +61,7 @@ class ActionApplied(Event, frozen=True, gc=False, tag=True):
 
 
 class ActionRejected(Event, frozen=True, gc=False, tag=True):
-    """An action could not take effect; `reason` is one sentence.  The run continues."""
+    """An action could not take effect, for the one-sentence `reason`. The run continues."""
 
     action: Action = msgspec.field(name="line")
     reason: str
@@ -69,8 +73,10 @@ class ActionRejected(Event, frozen=True, gc=False, tag=True):
 class PeerStarted(Event, frozen=True, gc=False, tag=True):
     """A peer started.
 
-    starts_group: it is the first member and does not ask to join.
-    keeps_store: it restarted with the copies on its disk (`CopyStored` lists them).
+    Attributes:
+        starts_group: Whether it is the first member, and so sends no join request.
+        keeps_store: Whether it restarted with the copies on its disk. `CopyStored` events list
+            them.
     """
 
     peer: int
@@ -79,11 +85,16 @@ class PeerStarted(Event, frozen=True, gc=False, tag=True):
 
 
 class Interruption(msgspec.Struct, frozen=True, gc=False):
-    """Where a crash has cut a `handler` short: at the `place` of a send, or of a reply.
+    """Describes a crash in the middle of a node's handler, while it sent a message or a reply.
 
-    kind: of that message; empty for a reply.  told: the peers that the handler had sent one to.
-    unsent, untold: the first kind that it would have gone on to send, and to whom.
-    unwritten: the entries of its disk that it would have changed.
+    Attributes:
+        handler: The name of the interrupted handler.
+        place: The location of that send or reply in the code.
+        kind: The kind of that message, or "" for a reply to a client.
+        told: The peers to which the handler had already sent this kind of message.
+        unsent: The first kind of message that the handler would have sent next.
+        untold: The peers that would have received `unsent`.
+        unwritten: The disk entries that the handler would have changed.
     """
 
     handler: str
@@ -96,7 +107,7 @@ class Interruption(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def clause(self) -> str:
-        """The moment in words, such as `after sending 'vote' to peer 2 and before …`."""
+        """The moment of the crash in words: `after sending 'vote' to peer 2 and before …`."""
         done = f"after sending '{self.kind}' to {peer_set(self.told)}" if self.told else ""
         done = done if self.kind else "after answering a client"
         what = "it" if self.told and self.unsent == self.kind else f"'{self.unsent}'"
@@ -110,8 +121,10 @@ class Interruption(msgspec.Struct, frozen=True, gc=False):
 class PeerFailed(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
     """A peer crashed and lost its memory.
 
-    group_failure: one of the course's "half the group", whose log line is spelt differently.
-    within: where it was in its turn of this tick; null: it crashed between two turns.
+    Attributes:
+        group_failure: Whether this is part of the course's crash of half the group, whose log line
+            is spelt differently.
+        within: Where the crash interrupted the peer's turn, or None if it came between two turns.
     """
 
     peer: int
@@ -120,7 +133,7 @@ class PeerFailed(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
 
 
 class PeerLeaving(Event, frozen=True, gc=False, tag=True):
-    """A peer announced that it leaves, and hands over its keys."""
+    """A peer began to leave the group. It hands over its keys before it stops."""
 
     peer: int
 
@@ -142,21 +155,21 @@ class MembersJoined(Event, frozen=True, gc=False, tag=True):
 
 
 class MembersSuspected(Event, frozen=True, gc=False, tag=True):
-    """`observers[i]` has seen no newer heartbeat of `members[i]` for more than T_FAIL ticks."""
+    """`observers[i]` began to suspect `members[i]`, after over T_FAIL ticks without a heartbeat."""
 
     observers: Sequence[int]
     members: Sequence[int]
 
 
 class MembersTrusted(Event, frozen=True, gc=False, tag=True):
-    """`observers[i]` suspected `members[i]` and has now seen a newer heartbeat."""
+    """`observers[i]` stopped suspecting `members[i]`, because a newer heartbeat arrived."""
 
     observers: Sequence[int]
     members: Sequence[int]
 
 
 class MembersRemoved(Event, frozen=True, gc=False, tag=True):
-    """`observers[i]` removed `members[i]`: silent for more than T_CLEANUP ticks, or it left."""
+    """`observers[i]` removed `members[i]`, which left or was silent for over T_CLEANUP ticks."""
 
     observers: Sequence[int]
     members: Sequence[int]
@@ -170,9 +183,9 @@ MembershipEvent = MembersJoined | MembersTrusted | MembersSuspected | MembersRem
 
 
 class FaultBegan(Event, frozen=True, gc=False, tag=True):
-    """A fault is active from this tick on; recorded as its `line`.
+    """A fault is active from this tick on. In JSON it is its scenario `line`.
 
-    live: the live members at that moment, among whom some partitions are drawn.
+    `live` lists the live members at that moment. Random partitions choose their sides from them.
     """
 
     fault: Action = msgspec.field(name="line")
@@ -186,23 +199,27 @@ class FaultEnded(Event, frozen=True, gc=False, tag=True):
 
 
 class FaultStruck(Event, frozen=True, gc=False, tag=True):
-    """A fault has met its first message, or a wrong clock was first read; recordings omit this.
+    """A fault took effect for the first time: it affected a message, or a skewed clock was read.
 
-    So they stay what earlier releases wrote and can read.
+    Recordings omit this event, so that earlier releases can still read them.
     """
 
     fault: Action = msgspec.field(name="line")
 
 
 class MessagesSent(Event, frozen=True, gc=False, tag=True):
-    """All messages of one layer sent in this tick, in sending order.
+    """All messages that one layer sent in this tick, as parallel lists in sending order.
 
-    fates[i]: 0: message i arrives in the next tick; 1: lost by chance; 2: cut off; 3: held back.
-    arrivals[i]: its tick of arrival; 0: never; -1: not known yet, `MessagesReleased` reports it.
-    keys[i], transactions[i]: keys and client operation of a store message (0: none); empty in the
-    membership layer.
-    copies: the last `len(copies)` messages are copies made by faults; this has the numbers of their
-    originals.
+    Attributes:
+        fates: The delivery outcome of each message. It arrives in the next tick (0), is lost by
+            chance (1), is cut off (2), or is held back (3).
+        arrivals: The tick in which each message arrives, or 0 for never. It is -1 if the tick is
+            not known yet, and `MessagesReleased` then reports the arrival.
+        keys: The keys that each store message is about. Empty in the membership layer.
+        transactions: The client operation of each store message, or 0 if it has none. Empty in the
+            membership layer.
+        copies: The last `len(copies)` messages are duplicates made by faults. This list has the
+            index of each one's original.
     """
 
     layer: Layer
@@ -217,16 +234,16 @@ class MessagesSent(Event, frozen=True, gc=False, tag=True):
 
 
 class BytesSent(Event, frozen=True, gc=False, tag=True):
-    """The packets that programs sent in this tick, lost or not, had `count` bytes of data."""
+    """Programs sent `count` bytes of packet data in this tick, including lost packets."""
 
     count: int
 
 
 class MessagesHeld(Event, frozen=True, gc=False, tag=True):
-    """Messages that reached peers which take no turn now, and wait there.
+    """Messages reached peers that skip their turn, and wait there.
 
-    Message i was sent in tick `ticks[i]` and is number `numbers[i]` of that tick and layer.  If its
-    target crashes meanwhile, it is dropped without an event.
+    Message i was sent in tick `ticks[i]`, and has the index `numbers[i]` in that tick's
+    `MessagesSent`. If its target crashes meanwhile, it is dropped without an event.
     """
 
     layer: Layer
@@ -235,8 +252,10 @@ class MessagesHeld(Event, frozen=True, gc=False, tag=True):
 
 
 class MessagesReleased(Event, frozen=True, gc=False, tag=True):
-    """Messages that arrive in this tick, which had not been announced; columns as in
-    `MessagesHeld`.
+    """Held messages arrived whose arrival tick was not known in advance.
+
+    Message i was sent in tick `ticks[i]`, and has the index `numbers[i]` in that tick's
+    `MessagesSent`.
     """
 
     layer: Layer
@@ -245,7 +264,10 @@ class MessagesReleased(Event, frozen=True, gc=False, tag=True):
 
 
 class MessagesCounted(Event, frozen=True, gc=False, tag=True):
-    """Messages of one layer sent and received by each peer in this tick; entry i is peer i + 1."""
+    """How many messages of one layer each peer sent and received in this tick.
+
+    Index i belongs to peer i + 1.
+    """
 
     layer: Layer
     sent: Sequence[int]
@@ -253,9 +275,9 @@ class MessagesCounted(Event, frozen=True, gc=False, tag=True):
 
 
 class TickEnded(Event, frozen=True, gc=False, tag=True):
-    """The last event of every tick: message counts over all peers and both layers.
+    """A tick ended. This is its last event, with message counts over all peers and both layers.
 
-    sent: without the `lost` ones, as the course's program counts.
+    As in the course's program, `sent` does not include the `lost` messages.
     """
 
     sent: int
@@ -269,12 +291,13 @@ class TickEnded(Event, frozen=True, gc=False, tag=True):
 class OperationStarted(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
     """A client sent an operation to `coordinator`.
 
-    value: the value to write; for a read or delete of the course's driver, the expected one.
-    transaction: number of the operation, from 1 over the whole run.
-    operands: further texts on its line, if its kind has any.
-    request: only for a node with a workload, its line in lower case, such as `write x 3`.  It has
-    no `value`, and its end has the answer there, as JSON.
-    reads: it is an operation of a workload that changes nothing.
+    Attributes:
+        transaction: The number of the operation, counted from 1 over the whole run.
+        value: The value to write. For a read or delete by the course's driver, the expected value.
+        operands: Any further arguments on the operation's scenario line.
+        request: For a node with a workload, the operation's line in lower case, such as `write x
+            3`. Such an operation has no `value` here. Its `OperationEnded` has the answer as JSON.
+        reads: Whether this is an operation of a workload that changes nothing.
     """
 
     transaction: int
@@ -290,19 +313,20 @@ class OperationStarted(Event, frozen=True, gc=False, tag=True, omit_defaults=Tru
 
     @property
     def writes(self) -> bool:
-        """Whether it may change something."""
+        """Whether the operation may change the stored data."""
         return not self.reads if self.request else OPERATIONS[self.kind].writes
 
     @property
     def asked(self) -> str:
-        """What the client asks, in a few words, such as `read coffee` or `write x 3`."""
+        """The client's request in a few words, such as `read coffee` or `write x 3`."""
         return self.request or f"{self.kind} {self.key}"
 
 
 class ReplicaAnswered(Event, frozen=True, gc=False, tag=True):
-    """`peer` carried out its part of a client operation (`ok`), or could not.
+    """A replica carried out its part of a client operation (`ok` is true), or refused it.
 
-    A replica may report both: its own copy did not allow a write, but the newest one did.
+    A replica may report both for one write, if its own copy did not allow the write but the newest
+    copy did.
     """
 
     transaction: int
@@ -314,17 +338,20 @@ class ReplicaAnswered(Event, frozen=True, gc=False, tag=True):
 
 
 class OperationEnded(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
-    """The end of a client operation; there is at most one.
+    """A client operation ended. An operation that is still pending when the run ends has no end.
 
-    success: a quorum holds the copy that was written or read.
-    failure: the newest copy does not allow the operation, and nothing was written.
-    timeout: too few replicas answered in time, so a write may or may not take effect.
-    lost: the coordinator went down, so the client gets no answer.
+    The `outcome` is one of these:
 
-    An operation still pending when the run ends has no end.
+    - success: A quorum holds the copy that was written or read.
+    - failure: The newest copy does not allow the operation, and the client's value was not written.
+    - timeout: Too few replicas answered in time, so a write may or may not take effect.
+    - lost: The coordinator went down, so the client gets no answer.
 
-    logged: of a timeout, what a student's C++ has logged instead of an answer: a `fail` where a
-    success was due, or something that may be right and is `unclear`.
+    Attributes:
+        accepted: The number of replicas that confirmed the write, or allowed the operation.
+        answered: The number of replicas that replied in the last round.
+        logged: For a timeout of a student's C++, what the code logged instead of an answer. It is
+            `fail` if a success was due, and `unclear` if the logged result may be right.
     """
 
     transaction: int
@@ -339,9 +366,9 @@ class OperationEnded(Event, frozen=True, gc=False, tag=True, omit_defaults=True)
 
 
 class CopyStored(Event, frozen=True, gc=False, tag=True):
-    """`peer` stored this version of `key`; a `value` of None is a tombstone.
+    """`peer` stored a version of `key`. A `value` of None marks the key as deleted (a tombstone).
 
-    cause: a client's `write`, a `repair`, `stabilisation`, or the `disk` that survived a crash.
+    The `cause` is a client's `write`, a `repair`, `stabilisation`, or a restart with a `disk`.
     """
 
     peer: int
@@ -352,18 +379,22 @@ class CopyStored(Event, frozen=True, gc=False, tag=True):
 
 
 class CopyDropped(Event, frozen=True, gc=False, tag=True):
-    """`peer` removed its copy: it left the replica set of the key, whose members all have one."""
+    """`peer` dropped its copy of `key`, which has moved to other replicas that all have it."""
 
     peer: int
     key: str
 
 
 class WaitChanged(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
-    """`peer` serves some keys only when it has heard from the peers `awaited`; none: it goes on.
+    """The set of peers that `peer` must hear from before it serves some of its keys has changed.
 
-    reason: after an `outage` of the whole group they may have newer copies, or their `hand-over`
-    does not arrive.  Waits that end by themselves within T_CLEANUP ticks are not reported.
-    wiped: members that are back without their disks, and so cannot stand in for the awaited.
+    Waits that end by themselves within T_CLEANUP ticks are not reported.
+
+    Attributes:
+        awaited: The peers that it waits for. If this is empty, the wait is over.
+        reason: `outage` if the whole group was down and they may have newer copies, or `hand-over`
+            if their copies have not arrived.
+        wiped: The members that are back without their disks, and so cannot replace the awaited.
     """
 
     peer: int
@@ -378,17 +409,23 @@ AttributeValue = str | int | float | bool | None
 
 
 class NodeChanged(Event, frozen=True, gc=False, tag=True):
-    """These attributes of a user's node have new values; a container `log` counts as `len(log)`."""
+    """These `attributes` of a user's node got new values.
+
+    A container is reported by its size. For example, a list `log` appears as `len(log)`.
+    """
 
     peer: int
     attributes: Mapping[str, AttributeValue]
 
 
 class NodeSaid(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
-    """A user's node said a sentence about what it does, with `say`.
+    """A user's node called `say` to describe what it is doing.
 
-    observed: if the virtual system of a program says it, what it has seen, such as `cut`.
-    place: the `file:line` at which it has seen that, if any.
+    The virtual operating system of a `Program` also reports its observations with this event.
+
+    Attributes:
+        observed: The kind of such an observation, for example `cut`. It is empty for `say`.
+        place: The `file:line` of the observation, if any.
     """
 
     peer: int
@@ -398,14 +435,14 @@ class NodeSaid(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
 
 
 class NodePrinted(Event, frozen=True, gc=False, tag=True):
-    """A user's code printed a line; Python's are reported only in a run that the page shows."""
+    """A user's code printed a line. For Python nodes, only runs in the dashboard report this."""
 
     peer: int
     text: str
 
 
 class PeerLogged(Event, frozen=True, gc=False, tag=True):
-    """A student's C++ on `peer` wrote a line of dbg.log, in the name of `address`."""
+    """A student's C++ on `peer` wrote a line to dbg.log, and gave `address` as its source."""
 
     peer: int
     address: str
@@ -413,14 +450,14 @@ class PeerLogged(Event, frozen=True, gc=False, tag=True):
 
 
 class Caller(msgspec.Struct, frozen=True, gc=False):
-    """A line of a user's code that has called another function."""
+    """One frame of a stack trace: a line in a user's code that called another function."""
 
     file: str
     line: int
     function: str
 
 
-#: What the code of an assignment can take too much of.
+#: The resources whose use by a student's code is limited.
 RunLimit = Literal["messages", "log", "time", "memory"]
 _EXCESSES = {
     "messages": "too many messages",
@@ -431,13 +468,16 @@ _EXCESSES = {
 
 
 class NodeFailed(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
-    """A `handler` of a user's node raised `error`, so its peer crashes in this tick.
+    """A `handler` of a user's node raised `error`. Usually its peer crashes in this tick.
 
-    handled: the message or client operation that it was called for, if any.
-    callers: of a student's C++, the lines that led to `line`, innermost first.
-    is_endless: the C++ was stopped in an endless loop.
-    peer_goes_on: it has only ended the thread `handler` of a program, so no crash need follow.
-    limit: the code has exceeded it, so the run is stopped; each running peer has such an event.
+    Attributes:
+        handled: The message or client operation that the handler was called for, if any.
+        callers: For a student's C++, the calls that led to `line`, innermost first.
+        is_endless: Whether the C++ was stopped in an endless loop.
+        peer_goes_on: Whether the error ended only the thread `handler` of a program, so that the
+            peer need not crash.
+        limit: The resource limit that the code exceeded, if any. The run is then stopped, and each
+            running peer gets this event.
     """
 
     peer: int
@@ -453,14 +493,14 @@ class NodeFailed(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
 
     @property
     def brief(self) -> str:
-        """What has happened, in a short sentence."""
+        """A one-sentence summary of the failure."""
         if self.limit:
             return f"Ringscope stopped all peers at tick {self.tick}, for {_EXCESSES[self.limit]}."
         return f"Peer {self.peer} raised an exception in {self.handler} at tick {self.tick}."
 
     @property
     def text(self) -> str:
-        """All of it in two or three sentences."""
+        """A full description of the failure, with its location, the error and any callers."""
         handled = f", while it handled {self.handled}" if self.handled else ""
         error = self.error if self.error.endswith((".", "?")) else f"{self.error}."
         crash = f"Peer {self.peer} crashed in {self.handler} at tick {self.tick}{handled}."
@@ -481,7 +521,7 @@ class InvariantViolated(Event, frozen=True, gc=False, tag=True):
 
     @property
     def text(self) -> str:
-        """All of it in a sentence."""
+        """A sentence that describes the violation."""
         what = (
             f"failed at tick {self.tick}: {self.error}"
             if self.error
@@ -491,8 +531,9 @@ class InvariantViolated(Event, frozen=True, gc=False, tag=True):
 
 
 class EventuallyChanged(Event, frozen=True, gc=False, tag=True):
-    """The claim `eventually` with this `number`, from 0, has become true or false, or raised
-    `error`.
+    """A liveness condition (`eventually`) of a user's node became true or false, or raised `error`.
+
+    `number` is the index of the condition, from 0.
     """
 
     number: int
@@ -501,13 +542,19 @@ class EventuallyChanged(Event, frozen=True, gc=False, tag=True):
 
 
 class InvariantsUnchanged(Event, frozen=True, gc=False, tag=True):
-    """Only the invariants with these `numbers`, from 0, were not at stake so far; for observers."""
+    """Lists the invariants that have not been exercised so far, because nothing they read changed.
+
+    `numbers` are their indexes, from 0. Recordings omit this event.
+    """
 
     numbers: tuple[int, ...]
 
 
 class OperationAnsweredLate(Event, frozen=True, gc=False, tag=True):
-    """A node has answered a request that may have to wait, after its timeout; for observers."""
+    """A node answered a blocking request after its timeout, so the client did not get the answer.
+
+    Recordings omit this event.
+    """
 
     transaction: int
     outcome: Outcome
@@ -515,7 +562,10 @@ class OperationAnsweredLate(Event, frozen=True, gc=False, tag=True):
 
 
 class OperationForwarded(Event, frozen=True, gc=False, tag=True):
-    """A node with a `RingLayout` has sent a message for a waiting client; for observers."""
+    """A node with a `RingLayout` sent a message on behalf of a pending client operation.
+
+    Recordings omit this event.
+    """
 
     transaction: int
     source: int
@@ -523,25 +573,29 @@ class OperationForwarded(Event, frozen=True, gc=False, tag=True):
 
 
 class _OperationMessagesSent(Event, frozen=True, gc=False, tag=True):
-    """Messages that were sent for clients' operations; only if the host `reports_replies`.
+    """Messages were sent for client operations. Only hosts with `reports_replies` emit this.
 
-    messages: the transaction, kind, source and target of each. The target 0 is the client.
+    Each of the `messages` is (transaction, kind, source, target). The target 0 is the client.
     """
 
     messages: Sequence[tuple[int, str, int, int]]
 
 
-#: Recordings and lists of events omit these, and so stay what earlier releases gave.
+#: The events that only observers receive. Recordings and event lists omit them, so that those stay
+#: the same as in earlier releases.
 FOR_OBSERVERS = (
     InvariantsUnchanged, OperationAnsweredLate, OperationForwarded, _OperationMessagesSent,
 )  # fmt: skip
 
 
 def to_json_value(value: object) -> object:
-    """Return the JSON form of a value that has none: an action as its line, columns as lists."""
+    """Convert a value that JSON cannot encode: an action to its line, and an array to a list.
+
+    Raises NotImplementedError for other types, as msgspec expects of an `enc_hook`.
+    """
     if isinstance(value, Action):
         return str(value)
-    tolist = getattr(value, "tolist", None)  # of arrays and of their elements
+    tolist = getattr(value, "tolist", None)  # Arrays and numpy scalars have this method.
     if tolist is None:
         raise NotImplementedError(f"{value!r} has no place in JSON")
     return tolist()

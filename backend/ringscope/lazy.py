@@ -1,6 +1,6 @@
-"""Modules and regular expressions that are made at their first use.
+"""Import modules and compile regular expressions on first use.
 
-Importing takes most of the time of a short command, and a command needs few of either.
+Imports take most of the time of a short command, and each command needs only a few of them.
 """
 
 import re
@@ -14,16 +14,17 @@ class _LazyPattern:
         self._arguments = arguments
 
     def __getattr__(self, name: str) -> object:
-        if name.startswith("_"):  # `copy` and `pickle` ask an object that has no arguments yet
+        # `copy` and `pickle` look up such names before `_arguments` is set.
+        if name.startswith("_"):
             raise AttributeError(name)
         found = vars(self)[name] = getattr(re.compile(*self._arguments), name)
         return found
 
 
 def lazy_pattern(pattern: AnyStr, flags: int = 0) -> re.Pattern[AnyStr]:
-    """Return what has the methods of `re.compile(pattern, flags)`, and compiles when one is used.
+    """Return a proxy for `re.compile(pattern, flags)` that compiles the pattern on first use.
 
-    The functions of `re` do not take it.
+    Call its methods directly. Functions such as `re.sub` do not accept the proxy.
     """
     return cast("re.Pattern[AnyStr]", _LazyPattern(pattern, flags))
 
@@ -31,9 +32,10 @@ def lazy_pattern(pattern: AnyStr, flags: int = 0) -> re.Pattern[AnyStr]:
 def lazy_names(
     package: str, names: Collection[str], modules: Sequence[str]
 ) -> Callable[[str], object]:
-    """Return the `__getattr__` of a package whose `names` are in its `modules`.
+    """Return a module `__getattr__` for `package` that imports each of `names` on first use.
 
-    The modules are imported in their order until one has the name, so the cheap ones come first.
+    The submodules in `modules` are imported in order until one has the name, so list the cheap ones
+    first.
     """
 
     def find(name: str) -> object:

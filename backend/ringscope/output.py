@@ -1,7 +1,7 @@
-"""Output files: a file that Ringscope did not write is never replaced.
+"""Write output files without ever replacing a file that Ringscope did not write.
 
-Most outputs are known by their first or last bytes.  Logs look like those of a student's program,
-so their digests are kept beside them.
+Ringscope recognises most of its outputs by their first or last bytes. Its logs look like those of a
+student's program, so it keeps their digests in a hidden folder next to them.
 """
 
 import errno
@@ -18,7 +18,8 @@ import mmh3
 
 from ringscope.system.files import move_over
 
-#: What a file has at its beginning or end that Ringscope wrote, now or in an earlier release.
+#: For each kind of output, a pattern that matches the start or end of a file written by any
+#: release.
 _SIGNS: dict[str, bytes] = {
     "autograder": rb"(?s)\APK.*ringscope autograder\Z",
     "canvas": rb'\AStudent,ID,Section,[^\n]*(MP[12]|\(\d+\)"?)\n(?!\s*Points Possible|,)',
@@ -43,7 +44,7 @@ _SIGNS: dict[str, bytes] = {
     "plot": rb'\A<svg class="main-svg"|<div id="ringscope-plot"',
     "prairielearn": rb'\A\{\s*"grader": "ringscope",',
     "shiviz": rb"\A\(\?<host>\\S\+\) \(\?<clock>\\\{\[\^\}\]\*\\\}\) \(\?<event>\.\*\)\n",
-    "sweep": (  # a whole line, or the first one as far as it was written
+    "sweep": (  # This matches a complete line, or a first line that was only partly written.
         rb'(?m)^\[\[("[^"\n]*",?)*\],"[0-9a-f]{16}",\{'
         rb'|\A\[\[("[^"\n]*",?)*\],?("[0-9a-f]*"?,?)?\n?\Z'
     ),
@@ -55,17 +56,22 @@ _SIGNS: dict[str, bytes] = {
     "trace": rb'\A\{"displayTimeUnit":"ms",(?:"otherData":\{"run_id":"[0-9a-f]{16}","conf":|'
     rb'"traceEvents":\[\s*\{"ph":"M","name":"process_name")',
 }
-#: Bytes that are compared at each end of a file; the longest beginning is a page with its styles.
+#: The number of bytes that are searched at each end of a file. The styles of an HTML page need
+#: most.
 _END = 1 << 16
-#: The hidden folder with the digests of the logs beside it.
+#: The hidden folder, next to the logs, that holds their digests.
 _DIGESTS = ".ringscope"
 
 
 def check_output(path: PathLike[str] | str, kind: str, text: str = "") -> None:
-    """Raise `FileExistsError` if `path` is a file that Ringscope did not write as this kind.
+    """Raise `FileExistsError` if writing to `path` would replace a file that is not Ringscope's.
 
-    text: of a `.conf` to be written; it may replace a file that differs in seed and rules only.  A
-    missing or empty file, and one that is no regular file, such as /dev/stdout, may be written.
+    A missing file, an empty file and a special file such as /dev/stdout may always be written.
+
+    Args:
+        kind: The output format, such as "csv" or "log". An existing file must be of the same kind.
+        text: The content of the `.conf` to be written, if any. It may also replace a file that
+            differs only in its seed and rules.
     """
     file = Path(path)
     if not file.is_file() or (kind == "log" and _is_own_log(file)):
@@ -85,10 +91,11 @@ def check_output(path: PathLike[str] | str, kind: str, text: str = "") -> None:
 
 @contextmanager
 def writing_log(file: Path) -> Iterator[None]:
-    """Note that Ringscope writes this log inside, so that a later run may replace it."""
+    """Record that Ringscope writes the log `file` in this context, so later runs may replace it."""
     record = _record_of(file, "mmh3")
     record.parent.mkdir(parents=True, exist_ok=True)
-    with record.open("wb", buffering=0) as noted:  # stays empty if the process is killed
+    # If the process is killed, the record stays empty, and then matches any log.
+    with record.open("wb", buffering=0) as noted:
         _record_of(file, "sha256").unlink(missing_ok=True)
         try:
             yield
@@ -98,7 +105,7 @@ def writing_log(file: Path) -> Iterator[None]:
 
 
 def replace_file(file: Path, content: bytes) -> None:
-    """Write a file whole or not at all, also if the disk fills or the process is killed."""
+    """Write `file` atomically, so that a full disk or a crash leaves no partial content."""
     draft = file.with_name(f".{file.name}.{os.getpid()}.{id(content)}.unfinished")
     try:
         draft.write_bytes(content)
@@ -108,7 +115,7 @@ def replace_file(file: Path, content: bytes) -> None:
 
 
 def _is_own_log(file: Path) -> bool:
-    # Release 0.8 noted SHA-256, which takes several times as long; nobody forges these digests.
+    # Release 0.8 recorded SHA-256, which is several times slower. Forgery is not a concern here.
     for name, hasher in (("mmh3", mmh3.mmh3_x64_128), ("sha256", sha256)):
         record = _record_of(file, name)
         if record.is_file() and record.read_bytes() in (b"", _digest(file, hasher)):
@@ -126,5 +133,5 @@ def _digest(file: Path, hasher: Callable[[], Any]) -> bytes:
 
 
 def _scenario_lines(text: str) -> list[str]:
-    """Return the lines of a `.conf` that are the same for every seed and rules."""
+    """Return the lines of a `.conf`, except for the `SEED` and `RULES` settings."""
     return [line for line in text.splitlines() if not re.match(r"(SEED|RULES): ", line)]

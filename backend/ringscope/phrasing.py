@@ -1,4 +1,4 @@
-"""Text for people: lists, counts, verbs, peers by name, and text that is safe to show."""
+"""Helpers for English text: lists, counts, names of peers, and escaping of untrusted text."""
 
 import re
 from collections.abc import Iterable, Sequence
@@ -6,9 +6,9 @@ from typing import NamedTuple
 
 from ringscope.lazy import lazy_pattern
 
-#: `name_peers` names at most this many peers and counts more.
+#: `name_peers` lists at most this many peers by number. For more, it gives only their count.
 NAMED = 5
-#: Longest text that `escape_undecoded` returns, in characters.
+#: The number of characters after which `escape_undecoded` cuts off its result.
 MAX_TEXT = 1_000
 
 
@@ -16,7 +16,10 @@ MAX_TEXT = 1_000
 
 
 def join_words(things: Iterable[object], most: int | None = None, last: str = "and") -> str:
-    """Return `1`, `1 and 2`, or `1, 2 and 3`; if there are more than `most`: `1, 2 and 7 more`."""
+    """Join `things` into an English list: `1`, `1 and 2`, or `1, 2 and 3`.
+
+    A list of more than `most` items is shortened, as in `1, 2 and 7 more`. `last` replaces "and".
+    """
     named = [*things]
     if most is not None and len(named) > most:
         named[most - 1 :] = [f"{len(named) - most + 1} more"]
@@ -25,12 +28,12 @@ def join_words(things: Iterable[object], most: int | None = None, last: str = "a
 
 
 def quoted(sentences: Iterable[str]) -> str:
-    """Return an author's sentences in quotation marks, as parts of another sentence."""
+    """Put each sentence in quotation marks, without its full stop, and join them into a list."""
     return join_words([f"“{one.removesuffix('.')}”" for one in sentences])
 
 
 def quote_names(*names: str | None) -> str:
-    """Return keys or values in backticks, so that they are not read as words of the sentence."""
+    """Put each key or value in backticks, and join them into an English list."""
     return join_words([f"`{name}`" for name in names])
 
 
@@ -39,22 +42,25 @@ _NUMBERS = ("no", "one", "two", "three", "four", "five", "six", "seven", "eight"
 
 
 def number_word(n: int) -> str:
-    """Return a number as in running text: `two`, or `1,000`."""
+    """Return a word such as `two` for 0 (`no`) to 10, and otherwise digits such as `1,000`."""
     return _NUMBERS[n] if 0 <= n < len(_NUMBERS) else f"{n:,}"
 
 
 def count(n: int, one: str, many: str = "") -> str:
-    """Return `one copy` or, with `many`, `two copies`; `many` is `one` with an s by default."""
+    """Return `n` with a noun, such as `one copy` or `two copies`. Numbers up to ten are words.
+
+    `many` is the plural. It defaults to the singular with an "s".
+    """
     return f"{number_word(n)} {one if n == 1 else many or f'{one}s'}"
 
 
 def pluralize(n: float, noun: str) -> str:
-    """Return `1 line` or `3 lines`."""
+    """Return `n` in digits with `noun` in singular or plural, such as `1 line` or `3 lines`."""
     return f"{n} {noun}" if n == 1 else f"{n} {noun}s"
 
 
 def verb(n: int, singular: str = "has", plural: str = "have") -> str:
-    """Return the form of a verb for `n` subjects."""
+    """Return `singular` if `n` is 1, and otherwise `plural`."""
     return singular if n == 1 else plural
 
 
@@ -64,7 +70,7 @@ def were_checked(n: int, noun: str) -> str:
 
 
 def capitalize(text: str) -> str:
-    """Return `text` with a capital first letter; the others stay as they are."""
+    """Return `text` with its first letter in upper case, and all other letters unchanged."""
     return text[:1].upper() + text[1:]
 
 
@@ -72,7 +78,7 @@ def capitalize(text: str) -> str:
 
 
 class OutcomeWords(NamedTuple):
-    """How an operation ends: it did `fail`, it `fails`, it `failed`, it has `failed`."""
+    """The verb forms for an operation's outcome, such as `fail`, `fails`, `failed`, `failed`."""
 
     infinitive: str
     present: str
@@ -80,7 +86,8 @@ class OutcomeWords(NamedTuple):
     participle: str
 
 
-#: By outcome.  `refusal` is the outcome `failure` of a user's node, which calls `refuse` for it.
+#: The verb forms for each outcome. `refusal` is the `failure` of a user's node that called
+#: `refuse`.
 OUTCOME_WORDS = {
     "success": OutcomeWords("succeed", "succeeds", "succeeded", "succeeded"),
     "failure": OutcomeWords("fail", "fails", "failed", "failed"),
@@ -94,41 +101,44 @@ OUTCOME_WORDS = {
 
 
 def as_sentence(clause: str) -> str:
-    """Return a clause with a capital and, unless it is a question, a full stop."""
+    """Capitalise `clause`, and add a full stop unless it ends with a question mark."""
     return capitalize(clause) + ("" if clause.endswith("?") else ".")
 
 
 def peer_list(numbers: Sequence[int], most: int | None = None) -> str:
-    """Return `peer 1`, `peers 1 and 2`, or `no peer`; `most` as in `join_words`."""
+    """Return `peer 1`, `peers 1 and 2`, or `no peer`.
+
+    A list of more than `most` peers is shortened, as in `peers 1, 2 and 7 more`.
+    """
     if not numbers:
         return "no peer"
     return f"peer{'s' if len(numbers) > 1 else ''} {join_words(numbers, most)}"
 
 
 def peer_set(numbers: Iterable[int], most: int = 6) -> str:
-    """Return `peer_list` of different peers in ascending order."""
+    """Return a phrase such as `peers 1 and 2`, sorted, without duplicates, and cut after `most`."""
     return peer_list(sorted(set(numbers)), most)
 
 
 def name_peers(peers: Sequence[int]) -> str:
-    """Return `peers 1 and 2`, or for more than `NAMED` peers their number: `seven peers`."""
+    """Return a phrase such as `peers 1 and 2`, or only a count such as `seven peers` for many."""
     return peer_list(sorted(peers)) if len(peers) <= NAMED else count(len(peers), "peer")
 
 
 def name_peers_again(peers: Sequence[int]) -> str:
-    """Return `name_peers` of peers that the text has named before: `the seven peers`."""
+    """Refer to peers that the text has already mentioned: `peers 1 and 2`, or `the seven peers`."""
     return name_peers(peers) if len(peers) <= NAMED else f"the {name_peers(peers)}"
 
 
 def name_span(peers: Sequence[int]) -> str:
-    """Return `peers 3 to 7` for consecutive peers, otherwise `name_peers`."""
+    """Return `peers 3 to 7` for three or more consecutive peers, and otherwise use `name_peers`."""
     if len(peers) > 2 and [*peers] == [*range(peers[0], peers[-1] + 1)]:
         return f"peers {peers[0]} to {peers[-1]}"
     return name_peers(peers)
 
 
 def pronoun(peers: Sequence[int]) -> str:
-    """Return `it` or `them`."""
+    """Return `it` for one peer, and otherwise `them`."""
     return "it" if len(peers) == 1 else "them"
 
 
@@ -136,9 +146,10 @@ def pronoun(peers: Sequence[int]) -> str:
 
 
 def escape_undecoded(text: str) -> str:
-    """Return `text` with bytes that are not UTF-8 as `\\x9d`, cut off after `MAX_TEXT` characters.
+    r"""Replace undecodable bytes in `text` with escapes like `\x9d`, and limit it to `MAX_TEXT`.
 
-    The result can be encoded; it may contain control characters.
+    Such bytes come from decoding with "surrogateescape". The result can be encoded as UTF-8, but
+    may still contain control characters.
     """
     raw = text.encode(errors="surrogateescape") if not text.isascii() else b""
     shown = raw.decode(errors="backslashreplace") if raw else text
@@ -146,9 +157,10 @@ def escape_undecoded(text: str) -> str:
 
 
 def escape_unprintable(text: str) -> str:
-    """Return `text` on one line, with unprintable characters as escapes.
+    """Return `text` on one line, with unprintable characters replaced by escapes.
 
-    So a log cannot move a terminal's cursor, change the direction of writing, or break XML.
+    This keeps a log from moving the terminal's cursor, changing the text direction, or breaking
+    XML.
     """
     if text.isprintable():
         return text
@@ -158,12 +170,12 @@ def escape_unprintable(text: str) -> str:
 
 
 def blank_unprintable(text: str) -> str:
-    """Return `text` with a space for each unprintable character, and none at the end."""
+    """Replace each unprintable character in `text` with a space, and strip trailing spaces."""
     return "".join(sign if sign.isprintable() else " " for sign in text).rstrip()
 
 
 def pre_html(text: str) -> str:
-    """Return HTML that shows lines in a notebook; long ones are wrapped."""
+    """Return `text` as an HTML `<pre>` block that wraps long lines, for display in a notebook."""
     from html import escape
 
     return f'<pre style="white-space: pre-wrap">{escape(text)}</pre>'
@@ -175,14 +187,14 @@ _TIME = lazy_pattern(r"\b[Tt]ick (\d+)\b(?! \([\d.]+ s\))|\b(\d[\d,]*) ticks\b(?
 
 
 def seconds_of(ticks: int, tick_ms: int) -> str:
-    """Return so many ticks as in `2.5 s`."""
+    """Format `ticks` as seconds, such as `2.5 s`, given the milliseconds per tick."""
     return f"{ticks * tick_ms / 1000:g} s"
 
 
 def with_seconds(text: str, tick_ms: int | None) -> str:
-    """Return `text` with the seconds after each tick that it names: `at tick 25 (2.5 s)`.
+    """Add the time in seconds after each mention of ticks in `text`, as in `at tick 25 (2.5 s)`.
 
-    tick_ms: None for peers whose clocks count ticks; the text then stays as it is.
+    `tick_ms` is the length of a tick in milliseconds. If it is None, `text` is returned unchanged.
     """
 
     def timed(found: re.Match[str]) -> str:

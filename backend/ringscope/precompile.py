@@ -1,6 +1,6 @@
-"""The kernels that are compiled ahead of time, so that no run has to wait for one.
+"""The list of kernels that are compiled ahead of time, so that no run waits for the compiler.
 
-`python -m ringscope.precompile FOLDER` builds the extension for a wheel.
+`python -m ringscope.precompile FOLDER` builds the extension module for a wheel.
 """
 
 import sys
@@ -22,7 +22,10 @@ _EFFECTS = f"{_TABLE}, i4[:, :, ::1]"
 
 
 def usual_calls() -> list[KernelCall]:
-    """Return the kernels that Python calls in runs of fewer than 32,000 ticks, with their types."""
+    """Return the kernels to precompile, with their argument types.
+
+    These are the calls that Python makes in runs of fewer than 32,000 ticks.
+    """
     return [
         KernelCall(one, signature) for one, signature in _signatures() if isinstance(one, Kernel)
     ]
@@ -35,7 +38,8 @@ def _signatures() -> Iterator[tuple[Any, str]]:
             f"i8, i8, b1, i2[:, :, ::1], {_TABLE}, UniTuple(i8, 4), {_CODES}, {_ROWS}, {_CODES}, "
             f"{_EFFECTS}, {_CODES}, {_CODES}, {_TABLE}",
         )
-    for ends in ("i8[:]", _CODES):  # a column of a table, which is contiguous if that has one row
+    # The argument is a column of a table, which is contiguous only if the table has one row.
+    for ends in ("i8[:]", _CODES):
         yield member_lists.by_kind, f"{_CODES}, {ends}, {_CODES}, {_CODES}, {_CODES}"
     yield member_lists.with_delayed, f"i8, {_TABLE}, {_TABLE}, {_ROWS}, {_CODES}, {_ROWS}"
     yield layer_queue.split_arrivals, f"{_TABLE}, {_CODES}, i1[::1], i8, b1[::1]"

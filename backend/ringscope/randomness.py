@@ -1,9 +1,9 @@
-"""Random numbers: a counter-based generator shared by kernels and Python.
+"""A stateless random number generator that gives the same results in kernels and in Python.
 
-`draw(key, a, b, c)` is MurmurHash3 (x86, 32 bit) of the three words with `key` as its seed, so a
-draw depends only on its name: stream, tick, peer, number of the draw.  There is no state: a new
-draw in one place changes no other, and results are the same on every machine and with every version
-of every library.
+`draw(key, a, b, c)` is the 32-bit MurmurHash3 (x86) of three words, with `key` as the seed. The key
+identifies a *stream*, and the words identify one draw, for example by tick, peer and attempt. So
+adding a draw in one place changes no other draw, and the results are the same on every machine and
+with every library version.
 """
 
 from struct import Struct
@@ -15,13 +15,13 @@ from numpy.typing import NDArray
 from ringscope.kernel import kernel
 
 WORD = 0xFFFFFFFF
-#: Numbers that a `RandomStream` draws at a time.
+#: How many numbers a `RandomStream` computes at once.
 BLOCK = 64
 _pack_words = Struct("<3I").pack
 
 
 def stream_key(seed: int, name: str) -> int:
-    """Return the key of the stream `name` in a run with this seed."""
+    """Return the key for `draw` that identifies the random stream `name` in a run with `seed`."""
     return mmh3.hash(f"{seed}/{name}".encode(), signed=False)
 
 
@@ -36,7 +36,7 @@ def _absorb(state: int, word: int) -> int:
 
 @kernel
 def draw(key: int, a: int, b: int, c: int) -> int:
-    """Return 32 random bits for the words `a`, `b`, `c` (each below 2**32) of a stream."""
+    """Return 32 random bits that depend only on the stream `key` and the 32-bit words a, b, c."""
     state = _absorb(_absorb(_absorb(key, a), b), c) ^ 12
     state = ((state ^ (state >> 16)) * 0x85EBCA6B) & WORD
     state = ((state ^ (state >> 13)) * 0xC2B2AE35) & WORD
@@ -44,13 +44,16 @@ def draw(key: int, a: int, b: int, c: int) -> int:
 
 
 def draw_in_python(key: int, a: int, b: int, c: int) -> int:
-    """Return what `draw` does, without the cost of calling a kernel."""
+    """Return the same value as `draw`, but without the overhead of calling a kernel from Python."""
     return mmh3.hash(_pack_words(a, b, c), key, signed=False)
 
 
 @kernel
 def draw_below(bound: int, key: int, a: int, b: int, c: int) -> int:
-    """Return a random integer from 0 to `bound` - 1; `bound` is at most 2**31."""
+    """Return a random integer in `range(bound)` that depends only on the arguments.
+
+    `bound` must be at most 2**31. The other arguments are those of `draw`.
+    """
     return (draw(key, a, b, c) * bound) >> 32
 
 
@@ -61,19 +64,19 @@ def _fill(block: NDArray[np.int64], key: int, first: int) -> None:
 
 
 def draw_many(key: int, first: int, count: int) -> NDArray[np.int64]:
-    """Return the draws `first` to `first + count - 1` of a stream, 32 bits each."""
+    """Return `count` random 32-bit numbers of the stream `key`, starting at index `first`."""
     block = np.empty(count, np.int64)
     _fill(block, key, first)
     return block
 
 
 class RandomStream:
-    """Consecutive draws from one stream."""
+    """A reproducible sequence of random numbers, determined by a run's `seed` and a `name`."""
 
     def __init__(self, seed: int, name: str) -> None:
         self._key = stream_key(seed, name)
         self._count = 0
-        self._drawn: list[int] = []  # drawn ahead, the next one last
+        self._drawn: list[int] = []  # Numbers computed in advance, in reverse order.
 
     def state_for_hash(self) -> object:
         """Return the number of draws so far."""

@@ -1,6 +1,9 @@
-"""The files of the shipped scenarios, and which file a word of the user stands for.
+"""Find the shipped scenarios and example nodes, and resolve the file names that users type.
 
-Imports nothing else, so that `ringscope serve` can list their names without loading the simulation.
+A name such as `read` can mean a shipped scenario or a user's own file. `look_up` decides which.
+
+This module imports nothing from Ringscope, so that `ringscope serve` can list the names without
+loading the simulation.
 """
 
 import os
@@ -20,7 +23,7 @@ COURSE_SCENARIOS = (
     "read",
     "update",
 )
-#: Beside this file in a package, at the top level in the repository.
+#: This folder is next to this file in an installed package, and at the top level in the repository.
 TESTCASES_DIR = next(
     folder
     for folder in (Path(__file__).with_name("testcases"), Path(__file__).parents[2] / "testcases")
@@ -28,38 +31,42 @@ TESTCASES_DIR = next(
 )
 #: The files by which a folder of C++ is recognised: that of MP1, and that of MP2.
 CPP_FILES = CPP_MAIN, CPP_STORE = "MP1Node.cpp", "MP2Node.cpp"
-#: It shows a folder to be meant as a solution, although that cannot play.
+#: This file marks a folder as a solution in C. Ringscope recognises it, but cannot run it.
 _IN_C = "mp1_node.c"
 _CPP_ENDINGS = (".cpp", ".cc", ".cxx", ".c", ".h", ".hpp")
-#: The examples of nodes.
+#: The folder of the example nodes.
 NODES_DIR = TESTCASES_DIR / "nodes"
 
 
 def shipped() -> dict[str, Path]:
-    """Return the files of the shipped scenarios by name: the course's first, those of single faults
-    last.
+    """Return the file of each shipped scenario by name.
+
+    The course's scenarios come first, and the demonstrations of single faults come last.
     """
     files = sorted(TESTCASES_DIR.glob("*.conf"), key=lambda path: _course_first(path.stem))
     return {path.stem: path for path in (*files, *sorted(TESTCASES_DIR.glob("faults/*.conf")))}
 
 
 def shipped_nodes() -> dict[str, Path]:
-    """Return the files of the examples of nodes by name."""
+    """Return the file of each shipped example node by name."""
     return {path.stem: path for path in sorted(NODES_DIR.glob("*.py")) if "@" not in path.stem}
 
 
 def is_node_file(path: Path) -> bool:
-    """Return whether `path`, which the user of this machine has named, is code."""
+    """Return whether `path` is code for peers: a Python file, a zip, or a folder with C++.
+
+    This reads the disk, so use it only for paths from the local user.
+    """
     return is_node_name(path.name) or is_solution(path)
 
 
 def is_node_name(name: str) -> bool:
-    """Return whether a name is that of code; one from a client is never looked up on the disk."""
+    """Return whether `name` ends in `.py`. This reads no file, so it is safe for remote input."""
     return Path(name).suffix.lower() == ".py"
 
 
 def is_solution(path: Path) -> bool:
-    """Return whether `path` is a zip, or a folder with a student's C++ in it or a little below."""
+    """Return whether `path` is a zip, or a folder with a student's C++ at most two levels down."""
     if path.suffix.lower() == ".zip":
         return True
     with suppress(OSError, ValueError):
@@ -72,10 +79,14 @@ def _below(folder: Path, name: str) -> Iterator[Path]:
 
 
 def solutions_among(paths: Iterable[str], needs_mp1: bool = True) -> list[list[str]]:
-    """Return for MP1 and for MP2 the folders with a solution of it, from the paths of all files.
+    """Find the folders with students' solutions, given the `paths` of all files.
 
-    Only the least deep ones count, and none that lies within another.  A store without an MP1
-    counts if there is no other store, unless the caller `needs_mp1` and some folder has one.
+    A folder inside another solution is ignored. A folder with `MP2Node.cpp` but no `MP1Node.cpp`
+    counts only if no folder has both. If `needs_mp1` is true, it counts only if no folder has
+    `MP1Node.cpp` at all.
+
+    Returns:
+        Two sorted lists: the MP1 folders and the MP2 folders. Each has only the shallowest matches.
     """
     files = {*map(PurePosixPath, paths)}
     homes = {one.parent for one in files if one.name == CPP_MAIN}
@@ -92,7 +103,10 @@ def solutions_among(paths: Iterable[str], needs_mp1: bool = True) -> list[list[s
 
 
 def assignments_in(path: Path, needs_mp1: bool = True) -> list[Path]:
-    """Return the folders of MP1 and MP2 if `path` is a repository with one of each, else itself."""
+    """Return the MP1 and MP2 folders if `path` contains exactly one of each, or else `[path]`.
+
+    If `needs_mp1` is true, the MP2 folder must also have its own `MP1Node.cpp`.
+    """
     with suppress(OSError, ValueError):
         files = (one for name in CPP_FILES for one in _below(path, name))
         found = solutions_among((one.relative_to(path).as_posix() for one in files), needs_mp1)
@@ -102,10 +116,13 @@ def assignments_in(path: Path, needs_mp1: bool = True) -> list[Path]:
 
 
 class Named(NamedTuple):
-    """A file or folder as the user has named it; `look_up` finds it once, and nothing does again.
+    """A file or folder that the user has named, as `look_up` has resolved it.
 
-    word: what names it in a command.
-    remark: a sentence on what was taken, if the word could mean something else, too.
+    Pass this on instead of the name, so that the name is resolved only once.
+
+    Attributes:
+        word: The argument that refers to it on the command line.
+        remark: A note for the user on which file was chosen, if the name was ambiguous.
     """
 
     path: Path
@@ -113,7 +130,10 @@ class Named(NamedTuple):
     remark: str = ""
 
     def each_assignment(self, has_mp1: bool = True) -> "list[Named]":
-        """Return the folders of MP1 and MP2 if it is a repository with both, else itself."""
+        """Return the MP1 and MP2 folders if this is a repository with both, or else `[self]`.
+
+        If `has_mp1` is false, the student's MP1 is not used, so only the MP2 folder is returned.
+        """
         found = assignments_in(self.path, has_mp1)
         if len(found) == 1:
             return [self]
@@ -121,10 +141,11 @@ class Named(NamedTuple):
 
 
 def look_up(given: PathLike[str] | str) -> Named:
-    """Return what the user of this machine means; only a bare word can be something shipped.
+    """Resolve a name or path from the local user to a file of theirs, or to a shipped one.
 
-    `Path("read")` counts as such a word, with a remark, if the user has nothing that it could mean.
-    A source of C++ stands for its folder.
+    Only a bare word such as `read` can mean a shipped scenario or example. `Path("read")` counts as
+    such a word too, with a note, if the user has no matching file. A C++ source file resolves to
+    the folder of its solution.
     """
     path = Path(given)
     if not isinstance(given, str) and (found := _find_shipped_for_path(path)):
@@ -133,21 +154,28 @@ def look_up(given: PathLike[str] | str) -> Named:
     if word == path.name and (ours := (shipped_nodes() | shipped()).get(word)):
         return _own_or_ours(word, ours)
     if (path.suffix in _CPP_ENDINGS or path.name == "Makefile") and path.is_file():
-        folders = path.absolute().parents[:2]  # a header may have a folder of its own
+        folders = path.absolute().parents[:2]  # A header may be in a subfolder.
         path = next((one.resolve() for one in folders if _has_sources(one)), path)
-    elif word and path.name in ("", "..") and is_solution(path):  # a folder of C++ needs a name
+    # Resolve "." and "..", because a C++ solution is named after its folder.
+    elif word and path.name in ("", "..") and is_solution(path):
         path = path.resolve()
     return Named(path, word)
 
 
 def shipped_scenario(name: str) -> Named:
-    """Return a shipped scenario; its word is its whole path if the user's own file has its name."""
+    """Return the shipped scenario `name`, even if the user has a file of the same name.
+
+    In that case its `word` is its full path, so that it is unambiguous on the command line.
+    """
     path = shipped()[name]
     return Named(path, name if look_up(name).path == path else str(path))
 
 
 def _find_shipped_for_path(path: Path) -> Named | None:
-    """Return what a path with only a shipped name stands for; None if it is the user's own."""
+    """Resolve a path that is just the name of a shipped scenario or example, such as `read`.
+
+    Returns None if no shipped file has that name, or if the path is the user's own.
+    """
     word = str(path)
     ours = (shipped_nodes() | shipped()).get(word) if word == path.name == path.stem else None
     if ours is None or path.is_file() or is_solution(path):
@@ -160,7 +188,10 @@ def _find_shipped_for_path(path: Path) -> Named | None:
 
 
 def _own_or_ours(word: str, ours: Path) -> Named:
-    """Return the user's own if it can be played: a student's `store` is not our example."""
+    """Resolve `word` to the user's own file or solution if there is one, or else to `shipped_file`.
+
+    For example, a student's folder `store` must not be mistaken for the shipped example.
+    """
     plain, file = Path(word), Path(ours.name)
     has_file = file.is_file() and not file.samefile(ours)
     that = f"the {'example' if is_node_file(ours) else 'scenario'} that comes with Ringscope"
@@ -178,7 +209,7 @@ def _own_or_ours(word: str, ours: Path) -> Named:
 
 
 def _word_for(path: Path) -> str:
-    """Return a word for a path that is taken neither for a name nor for an option."""
+    """Format `path` so that a command mistakes it neither for a shipped name nor for an option."""
     word = f"{path}/" if os.path.isdir(path) else str(path)
     return f"./{word}" if word.startswith("-") or word == path.stem else word
 

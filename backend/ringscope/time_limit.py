@@ -1,4 +1,4 @@
-"""A limit of real time, which abandons a run between two ticks and never alters one."""
+"""Limit the wall-clock time of a run. The limit can abort a run between ticks, but not alter it."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -10,17 +10,20 @@ _DEADLINE = ContextVar[float | None]("deadline", default=None)
 
 
 class OutOfTimeError(Exception):
-    """The deadline of `until` has passed."""
+    """Raised by `check_time` when the deadline set with `until` has passed."""
 
 
 def now() -> float:
-    """Return the time of deadlines; it is the calendar's, which other machines share."""
+    """Return the current Unix time. Deadlines use it because it is comparable between machines."""
     return time()
 
 
 @contextmanager
 def until(deadline: float) -> Iterator[None]:
-    """Return a context in which `check_time` watches `deadline`; that may be infinite."""
+    """Set the `deadline` (in Unix time, or infinity) that `check_time` enforces in this context.
+
+    Raises `OutOfTimeError` at once if the deadline has already passed.
+    """
     token = _DEADLINE.set(deadline if deadline < inf else None)
     try:
         check_time()

@@ -1,4 +1,4 @@
-"""What holds for every class that a user writes: a node, a workload or a measure."""
+"""Helpers for inspecting the classes that users write: nodes, workloads and measures."""
 
 from collections.abc import Hashable, Mapping
 from contextlib import suppress
@@ -9,40 +9,47 @@ from typing import Any
 
 
 def own_members(cls: type, *ours: type) -> dict[str, Any]:
-    """Return the methods and attributes that the author gave to a class and its bases."""
+    """Return the methods and attributes that the user defined in `cls` and its bases, by name.
+
+    The base classes in `library_bases` are skipped. So are dunder names, except for `__init__`.
+    """
     bases = [base for base in reversed(cls.__mro__) if base not in (object, *ours)]
     found = {name: value for base in bases for name, value in vars(base).items()}
     return {name: value for name, value in found.items() if name[:2] != "__" or name == "__init__"}
 
 
 def own_copies(members: Mapping[str, Any]) -> dict[str, Any]:
-    """Return copies of the state among the members of a class, which all its objects would share.
+    """Return deep copies of the mutable class attributes in `members`, such as lists and dicts.
 
-    An object that is compared by identity is left out: a copy of it would equal no other.
+    All instances would otherwise share these values. Objects that are compared by identity are left
+    out, because a copy would not equal the original. So are values that cannot be copied.
     """
     copies = {}
     for name, value in members.items():
         if _is_state(value):
-            with suppress(Exception):  # it holds a file or a lock, or is only a view
+            with suppress(Exception):  # Files, locks and views cannot be copied.
                 copies[name] = deepcopy(value)
     return copies
 
 
 def _is_state(value: object) -> bool:
-    """Return whether it can change and is compared by content; Python gives those no hash."""
+    """Return whether `value` is unhashable, which we take to mean mutable and compared by content.
+
+    A tuple counts if any of its items does.
+    """
     if isinstance(value, tuple):
         return any(map(_is_state, value))
     return not isinstance(value, Hashable)
 
 
 def is_deferred(function: object) -> bool:
-    """Return whether a call of it executes none of its lines, because of `async` or `yield`."""
+    """Return whether `function` uses `async` or `yield`, so that a call does not run its body."""
     kinds = iscoroutinefunction, isgeneratorfunction, isasyncgenfunction
     return any(is_kind(function) for is_kind in kinds)
 
 
 def never_runs(name: str) -> str:
-    """Return what to tell the author of a function that `is_deferred`."""
+    """Return the error message for a function `name` that wrongly uses `async` or `yield`."""
     return f"{name} must return at once, without async or yield"
 
 

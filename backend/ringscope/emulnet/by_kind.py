@@ -1,7 +1,8 @@
-"""Effects on the messages of one kind, or on a single message.
+"""Apply the faults that affect only one kind of message, or only a single message.
 
-The kernels of `fates` know only the two ends of a message.  These effects change what the kernels
-have decided.  Their draws depend on tick and link, and not on messages of other kinds or links.
+The kernels in `fates` look only at the source and target of a message. So these effects are
+evaluated in Python, and then change the outcomes that the kernels have computed. Their random draws
+depend on the tick and the link, but not on messages of other kinds or on other links.
 """
 
 from collections.abc import Hashable, Iterable, Mapping, Sequence
@@ -15,27 +16,30 @@ from ringscope.emulnet.fates import ANNOUNCED, CLOGGED, DUE, NUMBER, ORIGINAL, F
 from ringscope.emulnet.message import Envelope
 from ringscope.randomness import draw_below
 
+#: A probability of 1, on the scale of the random draws.
 _CERTAIN = 1 << 31
 
 
 class Hit(msgspec.Struct, frozen=True):
-    """The `effect` of a `fault` has met a message, and has drawn these extra `ticks`."""
+    """Records that the `effect` of a `fault` applies to a message, with a delay of `ticks`."""
 
     fault: Hashable
     effect: Effect
     ticks: int
 
 
-#: By number of a message in its tick and layer.
+#: The hits on each message, by the index of the message within its tick and layer.
 Hits: TypeAlias = Mapping[int, Sequence[Hit]]
 
 
 class KindEffects:
-    """The active effects that name a kind of message.
+    """The active effects that apply to only one kind of message.
 
-    by_kind: each with its fault, and the key of its random stream.
-    counted: by fault for a single message, how many it has seen of its kind on its links.
-    spent: the faults whose single message has been sent.
+    Attributes:
+        by_kind: For each kind, its effects as (fault, key of the random stream, effect).
+        counted: For each fault that targets a single message, the number of matching messages that
+            have been sent so far.
+        spent: The single-message faults whose message has been sent.
     """
 
     def __init__(self) -> None:
@@ -44,13 +48,13 @@ class KindEffects:
         self.spent: list[Hashable] = []
 
     def add(self, fault: Hashable, key: int, effect: Effect) -> None:
-        """Add the effect of a fault that begins."""
+        """Activate the `effect` of `fault`. `key` identifies its random stream."""
         self.by_kind.setdefault(effect.kind, []).append((fault, key, effect))
         if effect.only:
             self.counted.setdefault(fault, 0)
 
     def remove(self, faults: Sequence[Hashable]) -> None:
-        """Remove the effects of these faults, which must be the very objects that were added."""
+        """Deactivate the effects of `faults`, which are compared by identity."""
         ended = {*map(id, faults)}
         for kind, effects in [*self.by_kind.items()]:
             self.by_kind[kind] = [one for one in effects if id(one[0]) not in ended]
@@ -61,21 +65,29 @@ class KindEffects:
         self.spent = [fault for fault in self.spent if fault in self.counted]
 
     def hits_on(self, now: int, envelopes: Sequence[Envelope[Any]]) -> Hits:
-        """Return the `hits` on these messages."""
+        """Return which effects apply to each of the `envelopes` sent in tick `now`.
+
+        This is `hits` for envelopes. It returns early if no message is of an affected kind.
+        """
         for envelope in envelopes if self.by_kind else ():
             if envelope[2].kind in self.by_kind:
                 return self.hits(now, [(one, to, what.kind) for one, to, what in envelopes])
         return {}
 
     def hits(self, now: int, messages: Iterable[tuple[int, int, str]]) -> Hits:
-        """Return what befalls the messages of a layer and tick, each as source, target and kind."""
+        """Return which effects apply to each message of one layer that is sent in tick `now`.
+
+        Each message is given as (source, target, kind). The call also advances the counters of the
+        single-message faults, so make it only once for each layer and tick.
+        """
         found: dict[int, list[Hit]] = {}
         alike: dict[tuple[int, int, str], int] = {}
         for number, message in enumerate(messages):
             source, target, kind = message
             if source == target or kind not in self.by_kind:
                 continue
-            place = alike[message] = alike.get(message, -2) + 2  # each takes two draws
+            # Each message uses two random draws: one for the probability and one for the delay.
+            place = alike[message] = alike.get(message, -2) + 2
             link = (source << 16) ^ target
             for fault, key, effect in self.by_kind[kind]:
                 if effect.links and not effect.links.connects(source, target):
@@ -92,6 +104,7 @@ class KindEffects:
         return found
 
     def _is_the_one(self, fault: Hashable, only: int) -> bool:
+        """Count another matching message for `fault`, and return whether it is number `only`."""
         self.counted[fault] += 1
         if self.counted[fault] == only:
             self.spent.append(fault)
@@ -99,7 +112,10 @@ class KindEffects:
 
 
 def apply_hits(hits: Hits, fates: Fates, sent: Messages) -> tuple[Fates, Messages]:
-    """Return the fates and messages of a tick after these hits; further copies come last."""
+    """Return new outcomes and messages for a tick, with the losses, delays and copies of `hits`.
+
+    Any new copies are appended at the end. The arguments are not modified.
+    """
     messages, outcomes = sent.T.tolist(), fates.tolist()
     for place in range(len(messages)):
         message = messages[place]

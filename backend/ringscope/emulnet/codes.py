@@ -1,7 +1,7 @@
-"""Membership messages and changes of member lists, each packed into one integer.
+"""Pack a membership message, or a change of a member list, into a single integer: its *code*.
 
-A run may have millions of them, so they travel in arrays: a message is (kind, source, target), a
-change is (kind, observer, member).  Peers are numbered from 0 here.
+A run can have millions of them, so they are kept in arrays. A message is (kind, source, target),
+and a change is (kind, observer, member). Peers are numbered from 0 here.
 """
 
 from typing import TypeAlias
@@ -25,7 +25,7 @@ def encode(kind: int, first: int, second: int) -> int:
 
 
 def decode(codes: Codes) -> tuple[Codes, Codes, Codes]:
-    """Return kinds, first peers and second peers."""
+    """Unpack `codes` into three arrays: the kinds, the first peers and the second peers."""
     return codes >> KIND_SHIFT, (codes >> PEER_BITS) & PEER_MASK, codes & PEER_MASK
 
 
@@ -33,8 +33,8 @@ def decode(codes: Codes) -> tuple[Codes, Codes, Codes]:
 def copy_into(target: NDArray[np.integer], source: NDArray[np.integer]) -> None:
     """Copy `source` to the start of `target`.
 
-    Kernels assign no array or tuple to a slice or row: numba takes seconds to compile the error
-    message for that.
+    Kernels use this instead of assigning an array to a slice or row, because numba takes seconds to
+    compile the error message for such an assignment.
     """
     for place in range(len(source)):
         target[place] = source[place]

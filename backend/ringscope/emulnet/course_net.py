@@ -1,4 +1,4 @@
-"""The network for peers that run the course's own loop: both layers carry envelopes."""
+"""The network for peers that run the course's own main loop, such as a student's C++."""
 
 from collections import defaultdict
 from collections.abc import Sequence
@@ -19,31 +19,35 @@ Envelopes = list[Envelope[Any]]
 
 
 class CourseNet(EmulNet):
-    """An `EmulNet` whose membership messages are envelopes, too.
+    """An `EmulNet` whose membership messages are envelopes, like those of the store.
 
-    In the course each peer updates its ring and then fetches its store messages, peer after peer.
-    So what a peer sends before the store's turns reaches itself and the peers after it in the same
-    tick.  Here it does, too, if no fault affects it.
+    In the course's program, one peer after another updates its ring and then fetches its store
+    messages. So a message sent before the store's turns arrives in the same tick if its target is
+    the sender or a later peer. This class does the same, unless a fault affects the message.
 
-    gossip_sent: all membership messages of the last tick.
-    fetching: the peers that fetch messages in this tick, in ascending order; see `as_fetched`.
-    Without any, messages stay in the order of their arrival.
+    Attributes:
+        gossip_sent: All membership messages sent in the last tick.
+        fetching: The peers that fetch messages in this tick, in ascending order. If this is empty,
+            `as_fetched` keeps messages in their order of arrival.
     """
 
     def __init__(self, size: int) -> None:
         super().__init__(size, ())
         self.fetching: Sequence[int] = ()
         self.gossip_sent: Envelopes = []
-        self._gossip: dict[int, Envelopes] = {}  # by tick, while some of them are held
-        self._early: list[int] = []  # the numbers of the last store messages that came at once
-        self._delivered: set[object] = set()  # early messages whose usual arrival is to be skipped
+        # The membership messages of each tick that still has a held message.
+        self._gossip: dict[int, Envelopes] = {}
+        # The indexes of the last store messages that arrived in the tick of their sending.
+        self._early: list[int] = []
+        # The messages that arrived early, and must not arrive again in the next tick.
+        self._delivered: set[object] = set()
 
     def state_for_hash(self) -> object:
-        """Return the state that `state_hash` covers."""
+        """Return the data that represents this object in the hash of a run's state."""
         return super().state_for_hash(), self.gossip_sent, self._gossip, self._early
 
     def send_gossip(self, now: int, envelopes: Envelopes) -> None:
-        """Send these membership messages."""
+        """Send all membership messages of tick `now`."""
         self.gossip_sent = envelopes
         if self.tap:
             self.tap(envelopes)
@@ -53,7 +57,11 @@ class CourseNet(EmulNet):
     def deliver_gossip(
         self, now: int, resting: PeerMask | None
     ) -> tuple[Delivery | None, Envelopes]:
-        """Return the membership messages that arrive in this tick; no delivery if none was held."""
+        """Return the membership messages that arrive in tick `now`, as (delivery, envelopes).
+
+        The delivery describes the held messages, and is None if there are none. `resting` marks the
+        peers that skip this tick, whose messages wait. It is None if no peer does.
+        """
         queue, sent = self.membership, self.gossip_sent
         if not queue.needs_delivery(resting):
             fates = zip(sent, queue.fates.tolist(), strict=True) if queue.lost else None
@@ -66,13 +74,18 @@ class CourseNet(EmulNet):
         return arrival, envelopes
 
     def with_early(self, now: int, arriving: Envelopes, resting: PeerMask | None) -> Envelopes:
-        """Return the store messages `arriving`, and then those of this tick that come at once."""
+        """Return `arriving` plus the store messages that arrive in the tick of their sending.
+
+        Messages that already arrived early in the last tick are removed from `arriving`. The result
+        is ordered by `as_fetched`. `resting` marks the peers that skip this tick.
+        """
         if self._delivered:
             arriving = [one for one in arriving if not self._is_delivered(one)]
         self._early = []
         if not (posted := self._posted):
             return self.as_fetched(arriving)
-        trial, effects = LayerQueue(1), copy(self.kind_effects)  # no fate depends on later messages
+        # Send on a scratch queue to preview the outcomes. Later messages cannot change them.
+        trial, effects = LayerQueue(1), copy(self.kind_effects)
         effects.counted, effects.spent = {**effects.counted}, []
         trial.send(now, _ends(posted), self.rules, effects.hits_on(now, posted))
         self._early = [
@@ -88,10 +101,12 @@ class CourseNet(EmulNet):
         return self.as_fetched([*arriving, *early])
 
     def as_fetched(self, arriving: Envelopes) -> Envelopes:
-        """Return the messages so that each peer's are fetched from the last to the first.
+        """Reorder `arriving` to match the order in which the course's EmulNet delivers messages.
 
-        The course keeps all in one array.  A peer takes its own, newest first, and fills each gap
-        with the last one of the array, which shuffles those of the peers after it.
+        Each peer must read its messages from the end of the result to the start.
+
+        The course keeps all messages in one array. A peer takes its messages from the back, and
+        fills each gap with the last element. This shuffles the messages of the peers after it.
         """
         if len(arriving) < 3 or not self.fetching:
             return arriving
@@ -108,13 +123,16 @@ class CourseNet(EmulNet):
         return [arriving[number] for number in reversed(fetched + array)]
 
     def _is_delivered(self, envelope: Envelope[Any]) -> bool:
-        """Return whether it has come early; a duplicate of it has not."""
+        """Return whether `envelope` has arrived early.
+
+        The envelope is then forgotten, so that a duplicate of it is still delivered.
+        """
         if is_delivered := envelope in self._delivered:
             self._delivered.remove(envelope)
         return is_delivered
 
     def sent_in(self, layer: str) -> Envelopes:
-        """Return the envelopes of a layer that were sent in the last tick."""
+        """Return the envelopes that `layer`, "membership" or "store", sent in the last tick."""
         return self.store_sent if layer == "store" else self.gossip_sent
 
     def membership_traffic(self) -> MessageColumns:

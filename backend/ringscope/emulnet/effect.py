@@ -1,4 +1,4 @@
-"""What a fault does to messages: an `Effect`, and the fates that it can give them."""
+"""The `Effect`, which describes what a fault does to messages, and the delivery outcomes."""
 
 from typing import Any, Literal, NamedTuple, TypeAlias
 
@@ -6,13 +6,14 @@ from numpy.typing import NDArray
 
 from ringscope.actions.param_types import LinkSet
 
-#: Fates of a message, from harmless to worst; it meets the worst that any active fault gives it.
+#: The delivery outcomes (fates) of a message: it arrives in the next tick, is lost by chance, is
+#: cut off, or is held for a later tick. If several effects set a `fate`, the highest wins.
 IN_FLIGHT, LOST, CUT, HELD = range(4)
 
-#: By peer: its place on a line or circle, for effects that depend on distance.
+#: The position of each peer on a line or circle, for effects that depend on distance.
 Places: TypeAlias = NDArray[Any]
 
-#: What a fault does to messages or peers; the page draws each differently.
+#: What a fault does to messages or peers. The dashboard draws each impact differently.
 FaultImpact = Literal[
     "cuts",
     "loses",
@@ -29,17 +30,23 @@ FaultImpact = Literal[
 
 
 class Effect(NamedTuple):
-    """What a fault does to each message that it applies to, with this `probability`.
+    """What a fault does to messages, and which messages it applies to.
 
-    fate: given to the message; copies: how many are added; overtaken: later messages may arrive
-    first; clogged: it stays on its link until the fault ends.
-    late: least and most extra ticks, drawn for each copy.
-    links: messages that it applies to (None: all).  With `places` it applies instead to messages
-    between peers more than `reach` apart, on a line or a circle of length `circle`.
-    rhythm: (since, first, every): active in the first `first` of every `every` ticks, counted from
-    `since`.
-    kind: it applies only to messages of this kind; then `late` with `copies` delays only the copy.
-    only: it applies to just one of these messages, counted from 1 since its fault began.
+    Attributes:
+        fate: The delivery outcome that it gives to a message, such as `LOST`.
+        copies: The number of duplicates that it adds.
+        overtaken: Whether messages that were sent later may arrive first.
+        clogged: Whether the message is held on its link until the fault ends.
+        late: The minimum and maximum delay in ticks. Each duplicate draws its own delay.
+        probability: The chance that it applies to a matching message.
+        links: The links that it applies to, or None for all links.
+        places: If set, it ignores `links` and applies between peers that are more than `reach`
+            apart. This gives their positions on a line, or on a circle of length `circle`.
+        rhythm: A tuple (since, first, every). The effect is active in the first `first` ticks of
+            each period of `every` ticks. The periods start at tick `since`.
+        kind: If set, it applies only to messages of this kind. If such an effect has both `late`
+            and `copies`, only the duplicate is delayed.
+        only: If n > 0, it applies only to the n-th matching message since the fault began.
     """
 
     fate: int = IN_FLIGHT
@@ -58,17 +65,17 @@ class Effect(NamedTuple):
 
     @property
     def holds(self) -> bool:
-        """Whether it delays messages."""
+        """Whether this effect delays messages, by a number of ticks or until the fault ends."""
         return self.clogged or self.late != (0, 0)
 
     @property
     def does(self) -> FaultImpact:
-        """What it does: `cuts`, `loses`, `holds` or `alters`."""
+        """The category of this effect: "cuts", "loses", "holds" or "alters"."""
         if self.fate:
             return "cuts" if self.fate == CUT else "loses"
         return "holds" if self.holds and not self.copies else "alters"
 
     def is_active(self, now: int) -> bool:
-        """Whether it affects messages sent in tick `now`."""
+        """Return whether tick `now` is in an active phase of this effect's `rhythm`."""
         since, first, every = self.rhythm
         return (now - since) % every < first

@@ -1,13 +1,16 @@
 """The emulated network: a message sent in one tick arrives in the next, unless a fault affects it.
 
-The effects of all active faults decide the fate of each message when it is sent.  Membership
-messages, of which there may be millions, travel as packed integers (`codes`), store messages as
-envelopes; both layers obey the same effects.  Number and size of messages are not limited.
-Messages arrive in sending order.  Messages to oneself never enter the network and cannot be lost.
+When a message is sent, the effects of all active faults decide its delivery outcome. Without
+faults, messages arrive in sending order. A message from a peer to itself is never lost or delayed.
+There is no limit on the number or size of messages.
 
-While faults only stop messages, all others simply arrive in the next tick.  Messages that may
-arrive later, or whose target takes no turn, are held in a `layer_queue` until `deliver_membership`
-and `deliver_store` return them.
+The network has two layers, which obey the same effects. Membership messages travel as packed
+integers (see `codes`), because there can be millions of them. Store messages travel as envelopes:
+tuples (source, target, message).
+
+As long as faults only drop messages, all others arrive in the next tick and need no queue. If
+messages may be delayed, or their target skips its turn, they are held in a `LayerQueue` until
+`deliver_membership` or `deliver_store` returns them.
 """
 
 from collections.abc import Callable, Sequence
@@ -35,21 +38,26 @@ from ringscope.emulnet.layer_queue import NO_CODES, Delivery, LayerQueue, PeerMa
 from ringscope.emulnet.message import Envelope
 from ringscope.emulnet.traffic import MessageColumns, membership_traffic, store_traffic
 
-#: Gets the number of a layer and the tick; returns whether an effect has met a message sent last.
+#: Takes a layer number and the tick. Returns whether an effect applies to a message just sent.
 MessageTest: TypeAlias = Callable[[int, int], bool]
 
 
 class EmulNet:
     """The network between `size` peers.
 
-    kinds: names of the kinds of membership messages.
-    rules: the compiled effects of active faults; None: every message arrives.
-    kind_effects: those on one kind of message; hits: by layer, what they did to those sent last.
-    tap: gets the store messages of each tick in which a peer has taken a store turn.
-    store_in_flight: store messages that arrive in the next tick.
-    store_sent: all store messages of the last tick.
-    envelopes: by tick, the store messages of ticks of which some are still held.
-    layers: the numbers of those that it has: 0 is membership, 1 the store.
+    `kinds` names the kinds of membership messages, by number. Where a method takes `resting`, that
+    marks the peers that skip this tick because they are paused or slowed. None means no peer.
+
+    Attributes:
+        rules: The compiled effects that apply to all kinds of messages, or None if there are none.
+        kind_effects: The effects that apply to only one kind of message.
+        hits: For each layer, how `kind_effects` affected the messages of the last tick.
+        tap: An optional callback. It receives the store messages of each tick in which a peer has
+            taken a store turn.
+        store_sent: All store messages of the last tick.
+        store_in_flight: The store messages that arrive in the next tick, provided none is held.
+        envelopes: The store messages of each earlier tick that still has a held message.
+        layers: The numbers of this network's layers. Membership is 0, and the store is 1.
     """
 
     layers: ClassVar[Sequence[int]] = 0, 1
@@ -65,20 +73,23 @@ class EmulNet:
         self._size = size
         self._kinds = kinds
         self._posted: list[Envelope[Any]] = []
-        #: Takes a store message (peers numbered from 1); it is sent at the end of this tick.
+        #: Queues a store message for sending at the end of this tick. Peers are numbered from 1.
         self.post: Callable[[Envelope[Any]], None] = self._posted.append
         self.store_sent: list[Envelope[Any]] = []
 
     def grow(self, size: int) -> None:
-        """Make room for `size` peers."""
+        """Increase the number of peers to `size`."""
         self._size = size
 
     def set_effects(self, effects: Sequence[tuple[int, Effect]], peers: Column) -> None:
-        """Replace the effects that name no kind; each comes with the key of its random stream."""
+        """Replace the active effects that apply to all kinds of messages.
+
+        Each effect is paired with the key of its random stream. `peers` has all peer numbers.
+        """
         self.rules = compile_effects(effects, peers) if effects else None
 
     def state_for_hash(self) -> object:
-        """Return the state that `state_hash` covers."""
+        """Return the data that represents this object in the hash of a run's state."""
         queues = [
             (queue.codes, queue.fates, queue.held, queue.needs_delivery(None))
             for queue in (self.membership, self.store)
@@ -89,7 +100,7 @@ class EmulNet:
     # --- sending ----------------------------------------------------------------------------
 
     def send_membership(self, now: int, codes: Codes) -> None:
-        """Send these membership messages."""
+        """Send all membership messages of tick `now`, each packed into an integer."""
         hits: Hits = {}
         if (named := self.kind_effects.by_kind) and not named.keys().isdisjoint(self._kinds):
             sent = zip(*(column.tolist() for column in decode(codes)), strict=True)
@@ -99,7 +110,7 @@ class EmulNet:
         self.membership.send(now, codes, self.rules, hits)
 
     def send_store(self, now: int) -> None:
-        """Send the store messages posted in this tick; call after `send_membership`."""
+        """Send the store messages queued by `post` in this tick. Call `send_membership` first."""
         if self.tap:
             self.tap(self._posted)
         if not (self._posted or self.store_sent):
@@ -117,19 +128,29 @@ class EmulNet:
     # --- arriving ---------------------------------------------------------------------------
 
     def deliver_membership(self, now: int, resting: PeerMask | None) -> Delivery:
-        """Return the membership messages that arrive in this tick."""
+        """Return the membership messages that arrive in tick `now`, and those that start waiting.
+
+        A message waits if `resting` marks its target as skipping this tick.
+        """
         return self.membership.deliver(now, resting, self.rules)
 
     def with_early(
         self, now: int, arriving: list[Envelope[Any]], resting: PeerMask | None
     ) -> list[Envelope[Any]]:
-        """Return the store messages `arriving`, and any that arrive in their own tick."""
+        """Return `arriving` plus the store messages that arrive in the tick of their sending.
+
+        This network has no such messages, but `CourseNet` does.
+        """
         return arriving
 
     def receive_store(
         self, now: int, resting: PeerMask | None
     ) -> tuple[Delivery | None, list[Envelope[Any]]]:
-        """Do as `deliver_store` does; without a delivery if those sent last simply arrive."""
+        """Return the store messages that arrive in tick `now`, as (delivery, envelopes).
+
+        This is `deliver_store` with a shortcut. If no message is held or has to wait, the delivery
+        is None, and the envelopes are the last tick's messages that were not lost.
+        """
         if self.store.needs_delivery(resting):
             return self.deliver_store(now, resting)
         return None, self.store_in_flight
@@ -137,7 +158,11 @@ class EmulNet:
     def deliver_store(
         self, now: int, resting: PeerMask | None
     ) -> tuple[Delivery, list[Envelope[Any]]]:
-        """Return the store messages that arrive in this tick, with the envelopes delivered."""
+        """Return the store messages that arrive in tick `now`, as (delivery, envelopes).
+
+        The delivery also lists the messages that start waiting, because `resting` marks their
+        target as skipping this tick.
+        """
         by_tick = self.envelopes
         by_tick[now - 1] = self.store_sent
         arrival = self.store.deliver(now, resting, self.rules)
@@ -150,16 +175,16 @@ class EmulNet:
         return arrival, envelopes
 
     def drop_waiting(self, now: int, peer: int) -> None:
-        """Drop the messages that wait for a peer (numbered from 1) which has crashed."""
+        """Drop the messages that are waiting at a crashed `peer` (numbered from 1)."""
         for queue in (self.membership, self.store):
             queue.drop_waiting(now, peer - 1)
 
     @property
     def has_store_traffic(self) -> bool:
-        """Whether there are store messages, whether posted, sent last or held."""
+        """Whether any store message is queued, was sent in the last tick, or is held."""
         return bool(self._posted or self.store_sent) or self.store.held.size > 0
 
-    # --- what was sent last -----------------------------------------------------------------
+    # --- the messages of the last tick ------------------------------------------------------
 
     @property
     def sent(self) -> int:
@@ -172,7 +197,11 @@ class EmulNet:
         return self.membership.lost + self.store.lost
 
     def message_test(self, key: int, effect: Effect, peers: Column) -> MessageTest:
-        """Return the test of an effect that names no kind; `key`: of its random stream."""
+        """Return a function that checks whether `effect` applies to any message just sent.
+
+        `effect` must not be limited to a kind of message. `key` identifies its random stream, and
+        `peers` has all peer numbers.
+        """
         return partial(self._loses_any, compile_effects([(key, effect._replace(fate=LOST))], peers))
 
     def _loses_any(self, effect: CompiledEffects, layer: int, now: int) -> bool:
@@ -188,7 +217,10 @@ class EmulNet:
         return len(drop_messages(codes, now, layer, effect.rows, effect.ends, fates)) < len(codes)
 
     def sent_in(self, layer: str) -> list[Envelope[Any]]:
-        """Return the envelopes of a layer that were sent in the last tick."""
+        """Return the envelopes that `layer` sent in the last tick.
+
+        The list is empty for "membership", whose messages are packed integers in this network.
+        """
         return self.store_sent if layer == "store" else []
 
     def membership_traffic(self) -> MessageColumns:
@@ -204,7 +236,7 @@ class EmulNet:
         return store_traffic(self.store_sent, *_columns(self.store))
 
     def sent_by_peer(self, queue: LayerQueue) -> list[int]:
-        """Return by peer how many messages of the last tick entered the network."""
+        """Return how many messages each peer sent in the last tick, not counting lost ones."""
         if not len(queue.in_flight):
             return [0] * self._size
         sources = (queue.in_flight >> PEER_BITS) & PEER_MASK

@@ -1,7 +1,11 @@
-"""Decide the fate of the messages of a tick: kernels that combine the effects of all active faults.
+"""Compute the delivery outcome, or *fate*, of each message from the effects of all active faults.
 
-What an effect decides by chance depends only on its own random stream, the tick and the message, so
-no fault changes what another one draws.  Peers are numbered from 0 in kernels.
+`compile_effects` turns the effects into two arrays, `rows` and `ends`, which the kernels below take
+as arguments. `rule` is the index of one effect in them. A message is identified by the tick `now`,
+its `layer`, and its `number` within both. Kernels number peers from 0.
+
+Each random decision depends only on the effect's own random stream, the tick and the message. So
+adding a fault does not change the random draws of another fault.
 """
 
 from collections.abc import Sequence
@@ -16,33 +20,41 @@ from ringscope.emulnet.effect import HELD, IN_FLIGHT, Effect, Places
 from ringscope.kernel import borrowed, kernel
 from ringscope.randomness import draw, draw_below
 
-#: Fields of a message: code (see `codes`), tick of sending, number in that tick, number of its
-#: original (its own if it is no copy), tick of arrival, whether other messages of that tick
-#: overtake it, whether it is clogged, and the tick of arrival announced in events (`UNKNOWN`:
-#: none).
+#: The fields of a message, which are the rows of `Messages`:
+#:
+#: - CODE: its kind, source and target (see `codes`).
+#: - SENT, NUMBER: the tick in which it was sent, and its index within that tick.
+#: - ORIGINAL: the NUMBER of the message that it duplicates, or else its own NUMBER.
+#: - DUE: the tick in which it arrives.
+#: - OVERTAKEN: whether it is delivered after the other messages that are due in that tick.
+#: - CLOGGED: whether it is held until its link is free.
+#: - ANNOUNCED: the arrival tick that events have reported, `UNKNOWN`, or 0 if it is lost.
 CODE, SENT, NUMBER, ORIGINAL, DUE, OVERTAKEN, CLOGGED, ANNOUNCED = range(8)
 FIELDS = 8
-#: In ANNOUNCED and in `events.MessagesSent.arrivals`.
+#: An arrival tick that is not known yet, in ANNOUNCED and in `events.MessagesSent.arrivals`.
 UNKNOWN = -1
 
-#: [field, message]
+#: A table of messages, indexed by [field, message].
 Messages: TypeAlias = NDArray[np.int64]
 
 Column: TypeAlias = NDArray[np.int64]
 Fates: TypeAlias = NDArray[np.int8]
 
 
-#: Columns of an effect: key of its random stream, bound of its draws, then the fields of `Effect`.
+#: The columns of `CompiledEffects.rows`. KEY identifies the random stream, and BOUND is the
+#: probability times 2**32. The other columns are the fields of `Effect`.
 KEY, BOUND, FATE, COPIES, OVERTAKES, CLOGS, LEAST, MOST = range(8)
 BOTH, REACH, CIRCLE, SINCE, FIRST, EVERY = range(8, 14)
 
 
 class CompiledEffects(NamedTuple):
-    """Effects as the kernels need them.
+    """Effects as integer arrays, which kernels can read.
 
-    rows: one per effect, with the columns below.
-    ends: by effect and end of a link, whether each peer is there; or the `places` of all peers.
-    may_delay: whether some messages may arrive later or more than once.
+    Attributes:
+        rows: One row for each effect, with the columns `KEY` to `EVERY`.
+        ends: Indexed by [effect, side, peer]. It is 1 if the peer is a source (side 0) or a target
+            (side 1) of the effect's links. For an effect by distance, it is the peer's position.
+        may_delay: Whether any effect delays, reorders or duplicates messages.
     """
 
     rows: Column
@@ -51,7 +63,10 @@ class CompiledEffects(NamedTuple):
 
 
 def compile_effects(effects: Sequence[tuple[int, Effect]], peers: Column) -> CompiledEffects:
-    """Return effects, each with the key of its random stream, in the form for kernels."""
+    """Convert `effects` into the integer arrays that kernels read.
+
+    Each effect is paired with the key of its random stream. `peers` has all peer numbers.
+    """
     rows, ends, may_delay = [], np.empty((len(effects), 2, len(peers)), np.int32), False
     for place, (key, effect) in enumerate(effects):
         links, places = effect.links, effect.places
@@ -69,7 +84,10 @@ def compile_effects(effects: Sequence[tuple[int, Effect]], peers: Column) -> Com
 
 
 def link_masks(links: LinkSet | None, peers: Column) -> tuple[Places, Places]:
-    """Return for each peer whether it is a source of `links`, and whether it is a target."""
+    """Return two boolean masks over `peers`: the sources of `links`, and their targets.
+
+    If `links` is None, every peer is both.
+    """
     if links is None:
         return np.ones(len(peers), bool), np.ones(len(peers), bool)
     here, there = _among(peers, links.sources), _among(peers, links.targets)
@@ -79,7 +97,10 @@ def link_masks(links: LinkSet | None, peers: Column) -> tuple[Places, Places]:
 
 
 def _among(peers: Column, side: Sequence[int] | None) -> Places:
-    """Return for each peer whether it is on this side, None for all; `isin` takes far longer."""
+    """Return a mask of the `peers` that are in `side`, or of all peers if `side` is None.
+
+    `np.isin` would be much slower.
+    """
     if side is None:
         return np.ones(len(peers), bool)
     return np.fromiter(map({*side}.__contains__, peers.tolist()), bool, len(peers))
@@ -89,7 +110,10 @@ def _among(peers: Column, side: Sequence[int] | None) -> Places:
 def applies_to_link(
     rows: Column, ends: NDArray[np.int32], rule: int, source: int, target: int, now: int
 ) -> bool:
-    """Return whether an effect applies to messages from `source` to `target` in tick `now`."""
+    """Return whether effect number `rule` is active from `source` to `target` in tick `now`.
+
+    `rows` and `ends` come from `CompiledEffects`. The effect's probability is ignored.
+    """
     if source == target:
         return False
     if rows[rule, REACH] >= 0:
@@ -114,12 +138,17 @@ def applies_to_message(
     number: int,
     layer: int,
 ) -> bool:
-    """Return whether an effect applies to message `number` of a layer and tick, by chance too."""
+    """Return whether effect number `rule` applies to one message, drawing on its probability.
+
+    `rows` and `ends` come from `CompiledEffects`. `number` is the index of the message among those
+    that `layer` sends in tick `now`.
+    """
     if not applies_to_link(rows, ends, rule, source, target, now):
         return False
     if rows[rule, BOUND] >> 32:
         return True
-    word = layer + 2 if rows[rule, MOST] else layer  # how late is a draw of its own
+    # `extra_ticks` draws the delay with `layer`, so this draw must use another word.
+    word = layer + 2 if rows[rule, MOST] else layer
     return bool(draw(int(rows[rule, KEY]), now, number, word) < rows[rule, BOUND])
 
 
@@ -133,9 +162,10 @@ def worst_fate(
     number: int,
     layer: int,
 ) -> int:
-    """Return the worst fate that any active effect gives a message.
+    """Return the worst delivery outcome that any effect gives to one message.
 
-    From harmless to worst: IN_FLIGHT, LOST, CUT, HELD.
+    `CUT` is worse than `LOST`, which is worse than `IN_FLIGHT`. `number` is the index of the
+    message among those that `layer` sends in tick `now`.
     """
     fate = 0
     for rule in range(rows.shape[0]):
@@ -150,9 +180,9 @@ def worst_fate(
 def drop_messages(
     codes: Codes, now: int, layer: int, rows: Column, ends: NDArray[np.int32], fates: Fates
 ) -> Codes:
-    """Write the fate of each message sent in tick `now` into `fates`; return those in flight.
+    """Fill `fates` with the delivery outcome of each message, and return the surviving codes.
 
-    Only for effects that do nothing but stop messages.
+    This is the fast path for effects that only drop messages. Use `delay_messages` for any others.
     """
     rows, ends, codes, fates = borrowed(rows), borrowed(ends), borrowed(codes), borrowed(fates)
     under_way = np.empty(len(codes), np.int64)
@@ -177,14 +207,19 @@ def extra_ticks(
     place: int,
     layer: int,
 ) -> int:
-    """Return by how many ticks copy `place` of message `number` is delayed."""
+    """Return the total delay in ticks that the effects give to a message or to its duplicate.
+
+    `number` is the index of the original message in its tick. `index` is the index of the
+    duplicate, or equals `number` for the original.
+    """
     ticks = 0
     for rule in range(rows.shape[0]):
         if rows[rule, MOST] and applies_to_message(
             rows, ends, rule, source, target, now, number, layer
         ):
             choices = rows[rule, MOST] - rows[rule, LEAST] + 1
-            key = int(rows[rule, KEY])  # or numpy, uncompiled, warns of what overflows in a draw
+            # Without `int`, numpy would warn of an overflow when this runs uncompiled.
+            key = int(rows[rule, KEY])
             ticks += rows[rule, LEAST] + draw_below(choices, key, now, place, layer)
     return int(ticks)
 
@@ -193,10 +228,15 @@ def extra_ticks(
 def delay_messages(
     codes: Codes, now: int, layer: int, rows: Column, ends: NDArray[np.int32], held: Messages
 ) -> tuple[Fates, Messages, Codes, Messages]:
-    """Return the fates of all messages sent in tick `now`, the messages, the codes of the originals
-    in flight, and all messages now held.
+    """Apply effects that can drop, delay, reorder or duplicate the messages sent in tick `now`.
 
-    Copies come after the originals.  The last result includes `held`.
+    Returns:
+        A tuple of four arrays. In the first two, duplicates come after all originals.
+
+        1. The delivery outcome of each message.
+        2. The table of all these messages, including the dropped ones.
+        3. The codes of the originals that were not dropped.
+        4. The table `held`, extended by all messages that were not dropped.
     """
     rows, ends, codes = borrowed(rows), borrowed(ends), borrowed(codes)
     most = len(codes) * (1 + rows[:, COPIES].sum())
@@ -248,7 +288,7 @@ def delay_messages(
 def clogged_mask(
     codes: Codes, now: int, rows: Column, ends: NDArray[np.int32]
 ) -> NDArray[np.bool_]:
-    """Return for each message whether its link is clogged."""
+    """Return for each message whether an effect blocks (clogs) its link in tick `now`."""
     rows, ends, codes = borrowed(rows), borrowed(ends), borrowed(codes)
     still = np.zeros(len(codes), np.bool_)
     for number in range(len(codes)):

@@ -1,8 +1,8 @@
-"""The messages of one layer: those sent last, and those held for a later tick.
+"""The message queue of one network layer: the last tick's messages, and the delayed ones.
 
-Messages are columns of integers; nothing here depends on their content.  A *clogged* message has no
-tick of arrival until its link is free.  A message whose target takes no turn when it arrives
-*waits*.
+Messages are stored as columns of integers, without their content. A *clogged* message is held on a
+blocked link, and has no arrival tick until the link is free. A message *waits* if it has arrived at
+a peer that skips its turn.
 """
 
 from typing import TypeAlias
@@ -46,25 +46,34 @@ _NO_EFFECTS = compile_effects([], NO_CODES)
 
 
 class Delivery(msgspec.Struct, frozen=True, gc=False):
-    """Held messages that change in a tick: those `delivered`, in order, and those that begin to
-    wait.
+    """The messages that reach their targets in one tick.
+
+    Attributes:
+        delivered: The messages that their targets receive, in order of delivery.
+        waiting: The messages that start to wait, because their target skips its turn.
     """
 
     delivered: Messages
     waiting: Messages
 
     def released(self, now: int) -> Messages:
-        """Return the delivered messages whose tick of arrival had not been announced."""
+        """Return the delivered messages whose arrival in tick `now` no event had announced.
+
+        These are the messages that were on a blocked link, or waited for a paused or slowed peer.
+        """
         return self.delivered[:, self.delivered[ANNOUNCED] != now]
 
 
 class LayerQueue:
-    """The messages of one layer.
+    """The messages in transit on one network layer: membership (`number` 0) or the store (1).
 
-    codes: those sent last; in_flight: those of them that were not lost.
-    fates: of all messages sent last, including copies that faults made, copies at the end.
-    held: messages that arrive in another tick than the next.
-    sent, lost: how many of those sent last are in flight, and how many were lost or cut.
+    Attributes:
+        codes: The messages sent in the last tick, as packed integers.
+        in_flight: The `codes` that were not lost or cut.
+        fates: The delivery outcome of each of the `codes`, and then of each duplicate.
+        held: The queued messages. While a fault can delay messages, all are queued here.
+        sent: The length of `in_flight`.
+        lost: The number of `codes` that were lost or cut.
     """
 
     def __init__(self, number: int) -> None:
@@ -72,14 +81,19 @@ class LayerQueue:
         self.fates, self.held = _NO_FATES, _NO_MESSAGES
         self.sent = self.lost = 0
         self._number = number
-        self._sent_in = -1  # tick of the messages sent last
-        self._holds = False  # whether they are held
-        self._sent = self.held  # the messages sent last, if they are held
+        self._sent_in = -1  # The tick in which `codes` were sent.
+        self._holds = False  # Whether `codes` were queued in `held`.
+        self._sent = self.held  # The full table of the last messages, valid if `_holds`.
 
     def send(
         self, now: int, codes: Codes, rules: CompiledEffects | None, hits: Hits | None = None
     ) -> None:
-        """Send the messages `codes` and decide their fate; `hits`: of effects on their kinds."""
+        """Send the messages `codes` in tick `now`, and decide their delivery outcomes.
+
+        Args:
+            rules: The effects that apply to all kinds of messages, if there are any.
+            hits: The results of the effects that apply to only one kind.
+        """
         self._sent_in, self.codes = now, codes
         self._holds = rules is not None and rules.may_delay and len(codes) > 0
         if hits:
@@ -113,17 +127,23 @@ class LayerQueue:
         self.held = np.ascontiguousarray(np.concatenate((self.held, passing), 1))
 
     def needs_delivery(self, resting: PeerMask | None) -> bool:
-        """Whether `deliver` returns anything else than `in_flight` of the tick before."""
+        """Return whether `deliver` must be called, because messages are held or may have to wait.
+
+        If not, exactly the messages `in_flight` arrive. `resting` marks peers that skip this tick.
+        """
         some = len(self.codes) > 0 and (self._holds or resting is not None)
         return some or self.held.size > 0
 
     @property
     def copies(self) -> Codes:
-        """For each copy that a fault made of a message sent last: the number of its original."""
+        """For each duplicate that a fault made in the last tick, the index of its original."""
         return self._sent[ORIGINAL, len(self.codes) :] if self._holds else NO_CODES
 
     def arrivals(self) -> list[int]:
-        """Return the ticks in which the messages sent last arrive; see `events.MessagesSent`."""
+        """Return the arrival tick of each message sent in the last tick.
+
+        The tick is 0 if the message never arrives, and `UNKNOWN` if its link is blocked.
+        """
         if self._holds:
             announced: list[int] = self._sent[ANNOUNCED].tolist()
             return announced
@@ -135,12 +155,15 @@ class LayerQueue:
     def deliver(
         self, now: int, resting: PeerMask | None, rules: CompiledEffects | None
     ) -> Delivery:
-        """Return the messages that arrive in this tick.
+        """Remove and return the messages that arrive in tick `now`.
 
-        resting: peers (numbered from 0) that take no turn; None: none.  Their messages wait.
+        They are ordered by due tick. Within a tick, overtaken messages come last. Otherwise the
+        sending order is kept, with each duplicate right after its original.
 
-        Order: by tick of arrival, then messages that are not overtaken, then by sending order with
-        each copy right after its original.
+        Args:
+            resting: Marks the peers (numbered from 0) that skip this tick, or None if no peer does.
+                Their messages wait.
+            rules: The active effects, which decide whether a blocked link is free again.
         """
         if self.held.size and np.count_nonzero(self.held[CLOGGED]):
             self._free(now, rules)
@@ -150,7 +173,7 @@ class LayerQueue:
         return Delivery(taken, waiting)
 
     def _free(self, now: int, rules: CompiledEffects | None) -> None:
-        """Release the clogged messages whose links are free."""
+        """Release the held messages whose links are no longer blocked."""
         free = self.held[CLOGGED] > 0
         if rules is not None:
             free &= ~clogged_mask(self.held[CODE], now, rules.rows, rules.ends)
@@ -158,22 +181,28 @@ class LayerQueue:
         self.held[CLOGGED, free] = 0
 
     def drop_waiting(self, now: int, peer: int) -> None:
-        """Drop the messages that reached `peer` (numbered from 0) before `now`: it has crashed."""
+        """Drop the messages that reached a crashed `peer` (numbered from 0) before tick `now`."""
         messages = self.held
         if not messages.size:
             return
         there = (messages[DUE] < now) & (messages[CLOGGED] == 0)
         stays = ~(there & ((messages[CODE] & PEER_MASK) == peer))
-        self.held = messages.compress(stays, axis=1)  # in C's order, as the kernels leave it
+        # `compress` keeps the C memory layout that the kernels are compiled for.
+        self.held = messages.compress(stays, axis=1)
 
 
 @kernel
 def split_arrivals(
     held: Messages, codes: Codes, fates: Fates, now: int, resting: PeerMask
 ) -> tuple[Messages, Messages, Messages]:
-    """Return the messages delivered, in order, those that begin to wait, and all that remain held.
+    """Split the messages into three tables: delivered, starting to wait, and still held.
 
-    codes, fates: messages sent in the last tick, if they simply arrive.
+    The first table is in delivery order. The third includes the second.
+
+    Args:
+        codes: The messages of the last tick, unless they are already in `held`.
+        fates: The delivery outcome of each of the `codes`.
+        resting: Marks the peers that skip this tick. It is empty if no peer does.
     """
     before, most = held.shape[1], held.shape[1] + len(codes)
     messages = np.zeros((FIELDS, most), np.int64)
@@ -203,14 +232,15 @@ def split_arrivals(
             waits += 1
     taken = taken[:takes]
     if not is_sorted(messages, taken):
-        for field in (NUMBER, ORIGINAL, SENT, OVERTAKEN, DUE):  # each keeps the order before it
+        # The sort is stable, so the last field is the most significant.
+        for field in (NUMBER, ORIGINAL, SENT, OVERTAKEN, DUE):
             taken = taken[np.argsort(messages[field][taken], kind="mergesort")]
     return messages[:, taken], messages[:, waiting[:waits]], messages[:, staying[:stays]]
 
 
 @kernel
 def is_sorted(messages: Messages, places: Column) -> bool:
-    """Return whether the messages at these places are in order of delivery."""
+    """Return whether the messages at these `indexes` are already in delivery order."""
     for place in range(1, len(places)):
         for field in (DUE, OVERTAKEN, SENT, ORIGINAL, NUMBER):
             less = messages[field, places[place - 1]] - messages[field, places[place]]

@@ -1,24 +1,24 @@
-"""What EmulNet carries: any message that names its kind, its keys and its transaction."""
+"""The interface of the messages that `EmulNet` carries."""
 
 from typing import Protocol, TypeAlias, TypeVar
 
 
 class Message(Protocol):
-    """A frozen value that one peer sends to another; EmulNet never looks further inside."""
+    """An immutable message between peers. The network reads only the properties below."""
 
     @property
     def kind(self) -> str:
-        """Its name in events and on the page."""
+        """The name of this type of message, as events and the dashboard show it."""
 
     @property
     def keys(self) -> tuple[str, ...]:
-        """The keys of the store that it concerns."""
+        """The keys of the store that this message is about."""
 
     @property
     def transaction(self) -> int:
-        """The client operation that it belongs to; 0: none."""
+        """The number of the client operation that this message belongs to, or 0 if none."""
 
 
 MessageT = TypeVar("MessageT", bound=Message)
-#: Source, target and message; peers are numbered from 1.
+#: A message in transit, as (source, target, message). Peers are numbered from 1.
 Envelope: TypeAlias = tuple[int, int, MessageT]

@@ -1,8 +1,9 @@
-"""The network of the failure search in users' nodes: the rules of `EmulNet`, on plain lists.
+"""A faster network for the failure search in users' nodes, built on plain lists.
 
-Such a run sends about two messages a tick, for which arrays and kernels cost three times as much.
-This network has no membership layer, and keeps nothing for traces, hashes or explanations.  Tests
-compare the two, and the search plays each finding again on `EmulNet`.
+Such a run sends about two messages per tick. At that rate, the arrays and kernels of `EmulNet` cost
+three times as much as lists. This network behaves like `EmulNet`, but has no membership layer and
+keeps nothing for traces, hashes or explanations. Tests compare the two networks, and the search
+runs each finding again on `EmulNet`.
 """
 
 from collections import defaultdict
@@ -19,18 +20,18 @@ from ringscope.emulnet.layer_queue import PeerMask
 from ringscope.emulnet.message import Envelope
 from ringscope.randomness import draw_in_python
 
-#: Tick of arrival, whether it is overtaken, tick of sending, number in that tick, and the message.
-#: Their order is that of delivery.
+#: A message in transit, as (arrival tick, is overtaken, sending tick, index in that tick,
+#: envelope). These tuples sort in delivery order.
 Held: TypeAlias = tuple[int, bool, int, int, Envelope[Any]]
-#: The key of a random stream, and its effect.
+#: An effect, after the key of its random stream.
 _Rule: TypeAlias = tuple[int, Effect]
 
-_LAYER = 1  # the store's number in draws
+_LAYER = 1  # The number of the store layer, which is part of each random draw.
 _ENVELOPE = itemgetter(4)
 
 
 class _LinkRules(dict[tuple[int, int], Sequence[_Rule]]):
-    """By source and target, the effects on that link."""
+    """Maps a link (source, target) to the effects that cover it. Entries are computed on demand."""
 
     def __init__(self, rules: Sequence[_Rule]) -> None:
         self.rules = rules
@@ -50,7 +51,10 @@ def _touches(effect: Effect, source: int, target: int) -> bool:
 
 
 def _applies(key: int, effect: Effect, now: int, number: int) -> bool:
-    """Return whether an effect on its link applies to a message, by time and by chance."""
+    """Return whether `effect` is active in tick `now` and randomly selects message `number`.
+
+    The caller must have checked that the effect covers the message's link.
+    """
     if effect.rhythm[2] != 1 and not effect.is_active(now):
         return False
     if effect.probability >= 1:
@@ -60,7 +64,7 @@ def _applies(key: int, effect: Effect, now: int, number: int) -> bool:
 
 
 class SmallNet(EmulNet):
-    """The store layer of a network that nobody watches."""
+    """A fast `EmulNet` for few messages. It has only the store layer, and records no traces."""
 
     layers = (_LAYER,)
 
@@ -69,23 +73,24 @@ class SmallNet(EmulNet):
         self._links = _LinkRules(())
         self._by_arrival: dict[int, list[Held]] = defaultdict(list)
         self._clogged: list[Held] = []
-        self._may_free = True  # a clog has ended, or comes and goes
-        self._waiting: list[Held] = []  # for a peer that rests
+        self._may_free = True  # Whether a blocked link may have become free.
+        self._waiting: list[Held] = []  # Messages for peers that are paused or slowed.
         self._arrived: list[Held] = []
-        self._due: dict[tuple[int, int], int] = {}  # by tick and number, if an effect has met it
+        # The arrival ticks of messages on faulty links, by (sending tick, index).
+        self._due: dict[tuple[int, int], int] = {}
 
     def set_effects(self, effects: Sequence[_Rule], peers: Column) -> None:
-        """See `EmulNet.set_effects`."""
+        """Replace the active effects that apply to all kinds of messages."""
         self._links, self._may_free = _LinkRules(effects), True
 
     @property
     def has_store_traffic(self) -> bool:
-        """See `EmulNet.has_store_traffic`."""
+        """Whether any store message is queued, was sent in the last tick, or is held."""
         held = self._by_arrival or self._clogged or self._waiting
         return bool(held or self.store_sent or self._posted)
 
     def send_store(self, now: int) -> None:
-        """See `EmulNet.send_store`."""
+        """Send the store messages queued by `post` in this tick."""
         if self.tap:
             self.tap(self._posted)
         if not (self._posted or self.store_sent):
@@ -115,7 +120,10 @@ class SmallNet(EmulNet):
         hits: Sequence[Hit],
         place: int,
     ) -> int:
-        """Decide the fate of a message; return how many copies `rules` make, from `place` on."""
+        """Drop or queue one message, and return how many duplicates `rules` make of it.
+
+        The duplicates are numbered from `first_copy`, so that each draws its own delay.
+        """
         copies, overtaken, clogged, delays = 0, False, False, []
         for key, effect in rules:
             if not _applies(key, effect, now, number):
@@ -148,7 +156,7 @@ class SmallNet(EmulNet):
         return copies
 
     def message_test(self, key: int, effect: Effect, peers: Column) -> MessageTest:
-        """See `EmulNet.message_test`."""
+        """Return a function that checks whether `effect` applies to any message just sent."""
         return partial(self._meets_any, key, effect, _LinkRules([(key, effect)]))
 
     def _meets_any(self, key: int, effect: Effect, links: _LinkRules, _: int, now: int) -> bool:
@@ -159,7 +167,11 @@ class SmallNet(EmulNet):
         return False
 
     def receive_store(self, now: int, resting: PeerMask | None) -> tuple[None, list[Envelope[Any]]]:
-        """See `EmulNet.receive_store`."""
+        """Return None and the store messages that arrive in tick `now`.
+
+        Messages wait if `resting` marks their target as skipping this tick. The None replaces the
+        `Delivery` of `EmulNet`, which only traces need.
+        """
         if self._clogged and self._may_free:
             self._free(now)
         due = self._by_arrival.pop(now, [])
@@ -173,14 +185,15 @@ class SmallNet(EmulNet):
         return None, [*map(_ENVELOPE, due)]
 
     def take_arrived(self) -> list[Held]:
-        """Return the messages that have arrived last, but only once."""
+        """Return the messages of the last `receive_store`, and forget them."""
         arrived, self._arrived = self._arrived, []
         return arrived
 
     def repeat(self, arrived: Held, tick: int) -> int:
-        """Let a message arrive again in `tick`, as if it had been duplicated when it was sent.
+        """Deliver a message again in `tick`, as if it had been duplicated when it was sent.
 
-        Returns the ticks between the original and this copy; 0: there can be no such copy.
+        Returns the number of ticks by which the duplicate follows the original. If `tick` is not
+        after the original's arrival, nothing is queued and the result is 0.
         """
         _, overtaken, sent, number, envelope = arrived
         if after := max(0, tick - self._due.get((sent, number), sent + 1)):
@@ -188,7 +201,7 @@ class SmallNet(EmulNet):
         return after
 
     def _free(self, now: int) -> None:
-        """Release the clogged messages whose links are free."""
+        """Release the held messages whose links are no longer blocked."""
         clogged, self._clogged = self._clogged, []
         self._may_free = any(rule.rhythm[2] != 1 for _, rule in self._links.rules)
         for one in clogged:
@@ -199,5 +212,5 @@ class SmallNet(EmulNet):
                 self._by_arrival[due].append((due, *one[1:]))
 
     def drop_waiting(self, now: int, peer: int) -> None:
-        """See `EmulNet.drop_waiting`."""
+        """Drop the messages that are waiting at a crashed `peer` (numbered from 1)."""
         self._waiting = [one for one in self._waiting if one[0] >= now or one[4][1] != peer]

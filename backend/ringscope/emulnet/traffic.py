@@ -1,4 +1,4 @@
-"""The messages of one tick in columns, for events and snapshots."""
+"""Convert the messages of one tick into parallel lists, for events and snapshots."""
 
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple, TypeAlias
@@ -13,7 +13,7 @@ Keys: TypeAlias = tuple[str, ...]
 
 
 class MessageColumns(NamedTuple):
-    """Messages of one tick in columns; see `events.MessagesSent`."""
+    """The messages of one tick as parallel lists. `events.MessagesSent` describes the fields."""
 
     kinds: list[str]
     sources: list[int]
@@ -28,9 +28,10 @@ class MessageColumns(NamedTuple):
 def membership_traffic(
     names: Sequence[str], codes: Codes, fates: list[int], arrivals: list[int], copies: list[int]
 ) -> MessageColumns:
-    """Return the columns of membership messages, copies last.
+    """Unpack the membership messages `codes` into parallel lists.
 
-    names: of their kinds, by number.
+    `names` has the name of each kind of message, by number. `codes` must already end with the
+    duplicates that faults made.
     """
     kinds, sources, targets = decode(codes)
     return MessageColumns(
@@ -48,7 +49,11 @@ def membership_traffic(
 def store_traffic(
     sent: Sequence[Envelope[Any]], fates: list[int], arrivals: list[int], copies: list[int]
 ) -> MessageColumns:
-    """Return the columns of store messages, copies last; `sent` has the originals only."""
+    """Convert the envelopes `sent` into parallel lists, and append the duplicates.
+
+    `copies` has the index in `sent` of each duplicate's original. `fates` and `arrivals` must
+    already include the duplicates.
+    """
     if not sent:
         return MessageColumns([], [], [], [], [], [], [], [])
     everything = [*sent, *(sent[original] for original in copies)] if copies else sent
@@ -62,7 +67,7 @@ def store_traffic(
 def hold_events(
     now: int, layer: Layer, arrival: Delivery
 ) -> Iterator[MessagesHeld | MessagesReleased]:
-    """Yield the events for messages that begin to wait in this tick and for those released."""
+    """Yield the events for messages that start waiting in this tick, or that stop being held."""
     if arrival.waiting.size:
         yield MessagesHeld(now, layer, *_identify(arrival.waiting))
     released = arrival.released(now)

@@ -1,8 +1,11 @@
-"""Inner loops as machine code if numba is installed, else as Python.
+"""Run the inner loops as machine code if possible, and as plain Python otherwise.
 
-A kernel is an ordinary Python function over arrays and integers.  Its machine code comes from the
-`extension` that was built ahead of time, or else from numba at the first call (`jit`).  Without
-numba it runs unchanged but slower, so every rule has one implementation.
+A *kernel* is an ordinary Python function over arrays and integers, decorated with `@kernel`. Its
+machine code comes from an `extension` module that was built `ahead` of time. If it is not there,
+numba compiles it at the first call (`jit`). Without either, the same function runs uncompiled, so
+no rule needs a second implementation.
+
+Begin with `Kernel.__call__`. The module `digest` makes sure that outdated code is never used.
 """
 
 import os
@@ -29,14 +32,15 @@ def _has_numba() -> bool:
     return False
 
 
-#: Importing numba takes longer than most commands; with the extension, none needs to.
+#: Whether kernels run as machine code. We check for the extension first, because importing numba
+#: takes longer than most commands.
 COMPILED = os.environ.get("NUMBA_DISABLE_JIT", "0") == "0" and (
     extension.installed() is not None or _has_numba()
 )
 
 
 def uncompiled_notice() -> str | None:
-    """Return a sentence if kernels run uncompiled, None if they are compiled."""
+    """Return a warning for the user if kernels run uncompiled, or None if they are compiled."""
     if COMPILED:
         return None
     return (
@@ -46,15 +50,15 @@ def uncompiled_notice() -> str | None:
 
 
 def kernel(function: Callable[P, R]) -> Callable[P, R]:
-    """Return `function`, compiled if possible."""
+    """Decorate `function` to run as machine code. If that is impossible, return it unchanged."""
     return cast("Callable[P, R]", Kernel(function)) if COMPILED else function
 
 
 def kernel_with(loop: Callable[P, R], **functions: Callable[..., object]) -> Callable[P, R]:
-    """Return `loop` with these functions as its globals of the same names, compiled if possible.
+    """Return a copy of `loop` in which the given global names refer to `functions`.
 
-    So one loop serves several protocols.  numba also accepts functions as arguments, but would then
-    compile the loop in every process again.
+    The copy is compiled if all `functions` are. This lets one loop serve several protocols. We
+    could pass the functions as arguments, but numba would then recompile the loop in every process.
     """
     assert isinstance(loop, FunctionType)
     named = FunctionType(loop.__code__, loop.__globals__ | functions, loop.__name__)
@@ -66,7 +70,7 @@ def kernel_with(loop: Callable[P, R], **functions: Callable[..., object]) -> Cal
 
 
 class Kernel:
-    """Finds and calls the machine code for the types of its arguments."""
+    """Wraps a function, and dispatches each call to the machine code for its argument types."""
 
     def __init__(self, function: Callable[..., Any]) -> None:
         update_wrapper(self, function)
@@ -75,13 +79,13 @@ class Kernel:
         self._usual: Callable[..., Any] | None = None
 
     def __call__(self, *arguments: Any, **named: Any) -> Any:
-        """Run the kernel."""
+        """Call the prebuilt machine code if it fits the arguments, or else compile with numba."""
         if named:
             return self.jitted(*arguments, **named)
         if self._usual is not None:
             try:
                 return self._usual(*arguments)
-            except BufferError:  # raised before it begins: it was built for other arrays
+            except BufferError:  # The code was built for other array types, and has not run.
                 pass
         types = (*[
             (one.dtype, one.ndim, one.flags.num) if type(one) is ndarray else type(one)
@@ -97,12 +101,15 @@ class Kernel:
 
     @cached_property
     def digest(self) -> KernelDigest:
-        """Identifies its machine code; computed late, when its module has defined all names."""
+        """The hash that identifies this kernel's machine code.
+
+        It is computed on first use, when the kernel's module has defined all its globals.
+        """
         return digest_of(self.py_func)
 
     @cached_property
     def jitted(self) -> Any:
-        """The function as numba compiles it for calls from Python."""
+        """The function wrapped by numba's JIT compiler, or the plain function without numba."""
         if not _has_numba():
             return self.py_func
         from ringscope.kernel.jit import cached
@@ -111,7 +118,7 @@ class Kernel:
 
     @cached_property
     def _numba_type_(self) -> Any:
-        """What numba takes it for, when it compiles a function that calls this one."""
+        """The type that numba uses for this object when it compiles a kernel that calls it."""
         from ringscope.kernel.compiler import inner_type
 
         return inner_type(self.py_func)

@@ -1,4 +1,4 @@
-"""Compiles kernels before their first call: into the `extension`, or else into numba's cache."""
+"""Compile kernels before their first call, into the `extension` module or into numba's cache."""
 
 import os
 import shutil
@@ -14,33 +14,33 @@ from ringscope.kernel import Kernel, extension
 from ringscope.kernel.digest import hashed
 from ringscope.kernel.folders import cache_folders, is_writable
 
-#: Builds kept for other checkouts and branches; each has about a megabyte.
+#: The number of builds that are cached for other checkouts and branches. Each takes about 1 MB.
 _KEPT = 8
 
 
 class KernelCall(NamedTuple):
-    """A kernel, and the types of its arguments as `extension.signature_of` writes them."""
+    """A kernel together with its argument types, in the notation of `extension.signature_of`."""
 
     kernel: Kernel
     signature: str
 
     @property
     def symbol(self) -> str:
-        """The name of its machine code in the extension."""
+        """The name of the function in the extension module that implements this call."""
         return extension.symbol(self.kernel.digest, self.signature)
 
 
 class CannotBuildError(Exception):
-    """The extension cannot be built here; the text says why."""
+    """The extension module cannot be built on this machine. The message gives the reason."""
 
 
 def not_built(calls: Sequence[KernelCall]) -> list[KernelCall]:
-    """Return the calls for which the extension of this process has no machine code."""
+    """Return the calls for which the installed extension module has no machine code."""
     return [call for call in calls if not hasattr(extension.installed(), call.symbol)]
 
 
 def fill_cache(calls: Sequence[KernelCall]) -> None:
-    """Let numba compile these calls, or load what it has compiled before."""
+    """Compile `calls` with numba now, unless numba's cache already has them."""
     if calls:
         from ringscope.kernel import progress
 
@@ -51,14 +51,18 @@ def fill_cache(calls: Sequence[KernelCall]) -> None:
 
 
 def build_extension(calls: Sequence[KernelCall], folder: Path = extension.FILE.parent) -> None:
-    """Put the extension into `folder`; raises `CannotBuildError`."""
+    """Build the extension module for `calls` in `folder`, or copy an identical cached build there.
+
+    Raises:
+        CannotBuildError: If a build tool is missing, the build fails, or `folder` is not writable.
+    """
     if not is_writable(folder):
         raise CannotBuildError(f"{folder} cannot be written")
     system = sys.version, sysconfig.get_platform(), extension.FILE.name
     name = f"extension-{hashed(system, sorted(call.symbol for call in calls))}"
     copies = [home / name for home in cache_folders(shared=True)]
     try:
-        # A running process may have the old file in its memory, so the new one is moved over it.
+        # A running process may have the old file mapped, so replace it instead of overwriting it.
         with TemporaryDirectory(prefix=".building-", dir=folder) as scratch:
             new = Path(scratch, extension.FILE.name)
             if not any(_take(copy, new) for copy in copies):
@@ -75,7 +79,7 @@ def _kernels_in(calls: Sequence[KernelCall]) -> set[str]:
 
 
 def _compile(calls: Sequence[KernelCall], file: Path) -> None:
-    # Found out late, this would have wasted all the work of numba.
+    # Check this first. Otherwise the build would fail only after numba has done all its work.
     if not Path(sysconfig.get_path("include"), "Python.h").is_file():
         raise CannotBuildError("Python's C headers are not installed")
     exports = [(call.symbol, call.signature, call.kernel.py_func) for call in calls]
@@ -85,14 +89,14 @@ def _compile(calls: Sequence[KernelCall], file: Path) -> None:
         with progress.shown(_kernels_in(calls)):
             compiler.write_extension(file, extension.PROCESSOR, exports)
         extension.load(file)
-    except Exception as error:  # whatever it is, numba's cache will do
+    except Exception as error:  # After any error, the caller can fall back to numba's cache.
         reason = str(error).strip().partition("\n")[0] or type(error).__name__
         lacks_compiler = "without the compiler" in reason
         raise CannotBuildError("there is no C++ compiler" if lacks_compiler else reason) from None
 
 
 def _take(copy: Path, file: Path) -> bool:
-    """Copy an earlier build of the same kernels to `file`; return whether there is one."""
+    """Copy the cached build `copy` to `file`. Return whether it exists and can be loaded."""
     with suppress(OSError, ImportError):
         shutil.copy(copy, file)
         extension.load(file)
@@ -102,6 +106,7 @@ def _take(copy: Path, file: Path) -> bool:
 
 
 def _keep(file: Path, copy: Path) -> None:
+    """Cache the build `file` as `copy`, and delete the oldest cached builds. Ignore disk errors."""
     with suppress(OSError):
         copy.parent.mkdir(parents=True, exist_ok=True)
         Path(shutil.copy(file, copy.with_suffix(f".{os.getpid()}"))).replace(copy)

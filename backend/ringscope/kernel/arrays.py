@@ -1,4 +1,4 @@
-"""What kernels may do with arrays beyond numpy; `compiler` has the machine code."""
+"""Array helpers for kernels. These are the Python versions, and `compiler` has the machine code."""
 
 from typing import TypeVar
 
@@ -6,8 +6,9 @@ A = TypeVar("A")
 
 
 def borrowed(array: A) -> A:
-    """Return an array owned by the caller of a kernel, for use without reference counting.
+    """Return `array`. In compiled code, the result is a view without reference counting.
 
-    numba counts references at every access to a row, which takes longer than many operations on it.
+    Use it only for arrays that the kernel's caller keeps alive. numba otherwise updates a reference
+    count on every access to a row, which takes longer than many operations on that row.
     """
     return array

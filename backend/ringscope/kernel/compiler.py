@@ -1,4 +1,7 @@
-"""How numba compiles kernels.  This text is part of every digest, so an edit rebuilds them all."""
+"""The numba options and code generation with which all kernels are compiled.
+
+The text of this file is part of every kernel's digest, so any edit here recompiles all kernels.
+"""
 
 import warnings
 from collections.abc import Callable, Iterable
@@ -20,33 +23,34 @@ from numba.np.numpy_support import as_dtype
 
 from ringscope.kernel.arrays import borrowed
 
-#: Flags of an array.
+#: The bits of a numpy array's `flags` field.
 _IN_C_ORDER, _ALIGNED, _WRITEABLE = 0x1, 0x100, 0x400
 
 
 def outer(function: Callable[..., Any]) -> Any:
-    """Return a kernel for calls from Python; other threads go on while it runs."""
+    """Wrap `function` with numba for calls from Python. It releases the GIL while it runs."""
     return njit(nogil=True, no_cfunc_wrapper=True)(function)
 
 
 def inner_type(function: Callable[..., Any]) -> Any:
-    """Return numba's type of a kernel for calls from other kernels.
+    """Return the numba type with which other kernels call `function`.
 
-    It is inlined: passing rows from kernel to kernel would take longer than the work on them.
+    The function is inlined, because passing rows between kernels takes longer than the work on
+    them.
     """
     inner = njit(forceinline=True, no_cpython_wrapper=True, no_cfunc_wrapper=True)(function)
     found = typeof(inner)
-    found.keep_alive = inner  # the type's own reference is weak
+    found.keep_alive = inner  # The type itself holds only a weak reference.
     return found
 
 
 def write_extension(
     file: Path, processor: str, exports: Iterable[tuple[str, str, Callable[..., Any]]]
 ) -> None:
-    """Write an extension module with these functions, each after its name and its signature.
+    """Compile `exports`, given as (name, signature, function), into the extension module `file`.
 
-    That takes a C and a C++ compiler, Python's headers and `numba.pycc`, which numba plans to
-    retire.  Whatever is missing raises its own kind of exception.
+    This needs a C and a C++ compiler, Python's headers, and `numba.pycc`, which numba plans to
+    remove. The type of the exception depends on which of them is missing.
     """
     with warnings.catch_warnings(action="ignore"):
         from numba import pycc
@@ -56,7 +60,8 @@ def write_extension(
         module.target_cpu = processor
         for name, signature, function in exports:
             module.export(name, f"({signature},)")(function)
-        module._extra_cflags = {"posix": ["-O2", "-g0"]}  # numba's helpers in C compile sooner
+        # These flags make numba's C helpers compile faster.
+        module._extra_cflags = {"posix": ["-O2", "-g0"]}
         with (
             patch("numba.pycc.compiler.Flags", _without_the_gil),
             patch.dict("numba.core.pythonapi._unboxers.functions", {types.Array: _unbox_checked}),
@@ -72,9 +77,9 @@ def _without_the_gil() -> Any:
 
 
 def _unbox_checked(kind: Any, array: Any, c: Any) -> Any:
-    """Emit code that takes an array from Python, or raises BufferError if it is of another `kind`.
+    """Generate code that unboxes a Python array, and raises BufferError if its type is not `kind`.
 
-    pycc would read any array as if it fitted, and checking in Python takes longer than a tick.  The
+    pycc does not check array types, and a check in Python would take longer than a whole tick. The
     offsets are those of `PyTypeObject`, `PyArrayObject_fields` and `PyArray_Descr` in numpy 2.
     """
     builder, byte, word, text = c.builder, ir.IntType(8), ir.IntType(32), cgutils.voidptr_t
@@ -116,14 +121,18 @@ def _unbox_checked(kind: Any, array: Any, c: Any) -> Any:
             builder.store(taken.value, value)
             builder.store(builder.not_(taken.is_error), fits)
         with otherwise:
-            # Given only its name, pycc would pass the address of this variable, and crash.
+            # Load the exception explicitly. Given only its name, pycc would pass the address of
+            # this variable, and crash.
             error = c.context.get_c_value(builder, text, "PyExc_BufferError", dllimport=True)
             c.pyapi.err_set_string(builder.load(error), f"expected {kind}")
     return NativeValue(builder.load(value), is_error=builder.not_(builder.load(fits)))
 
 
 def _box_quickly(kind: Any, array: Any, c: Any) -> Any:
-    """Emit code that returns an array to Python; pycc's own unpickles `ndarray` at every call."""
+    """Generate code that returns an array to Python.
+
+    pycc's own version is slower, because it unpickles the `ndarray` class on every call.
+    """
     ndarray = c.env_manager.read_const(c.env_manager.add_const(np.ndarray))
     with patch.object(c.pyapi, "unserialize", return_value=ndarray):
         return box_array(kind, array, c)

@@ -1,7 +1,8 @@
-"""Names machine code after all that it is made from, so that stale code is never found.
+"""Hash everything that a kernel's machine code depends on, so that outdated code is never used.
 
-That is the bytecode of a kernel and of those it calls, and the values of the constants that they
-read.  Comments, line numbers, the paths of files and all other code do not count.
+The hash covers the bytecode of the kernel and of the kernels that it calls, the values of the
+constants that they read, and the text of `compiler.py`. It ignores their comments, line numbers and
+file paths, and all other code.
 """
 
 from collections.abc import Callable, Iterator
@@ -13,19 +14,22 @@ from typing import Any, NamedTuple
 
 from numpy import ndarray
 
-#: numba has its own code for what these define.
+#: numba has its own implementations of these modules, so only names from them are hashed.
 _LIBRARIES = ("builtins", "math", "numba", "numpy")
 
 
 class KernelDigest(NamedTuple):
-    """A hash of a kernel, and the names of the kernels in it, its own included."""
+    """Identifies the machine code of a kernel.
+
+    `text` is the hash. `kernels` has the names of this kernel and of all kernels that it calls.
+    """
 
     text: str
     kernels: frozenset[str]
 
 
 def digest_of(function: Callable[..., Any]) -> KernelDigest:
-    """Return the digest of a kernel's function."""
+    """Return a digest of `function`, the kernels that it calls, and the constants they read."""
     seen: dict[object, int] = {}
     text = hashed(_recipe(), _describe(function, (), seen))
     kernels = (function, *(one for one in seen if hasattr(one, "py_func")))
@@ -33,7 +37,7 @@ def digest_of(function: Callable[..., Any]) -> KernelDigest:
 
 
 def name_of(function: Any) -> str:
-    """Return the full name of a function."""
+    """Return the qualified name of a function, including its module."""
     return f"{function.__module__}.{function.__qualname__}"
 
 
@@ -48,7 +52,11 @@ def _recipe() -> str:
 
 
 def _describe(value: Any, names: tuple[str, ...], seen: dict[object, int]) -> object:
-    """Return all that counts of `value`; of a module or a class, only these `names` are read."""
+    """Return a description, for hashing, of everything in `value` that affects the machine code.
+
+    For a module or class, only the attributes in `names` are included. `seen` numbers the functions
+    that were already described, which stops recursion.
+    """
     is_module = isinstance(value, ModuleType)
     home = value.__name__ if is_module else getattr(value, "__module__", None) or ""
     if (is_module or callable(value)) and home.partition(".")[0] in _LIBRARIES:
@@ -75,7 +83,7 @@ def _describe(value: Any, names: tuple[str, ...], seen: dict[object, int]) -> ob
 
 def _describe_function(function: FunctionType, seen: dict[object, int]) -> Iterator[object]:
     codes = [function.__code__]
-    for code in codes:  # grows by its inner functions and comprehensions
+    for code in codes:  # The loop appends inner functions and comprehensions to this list.
         codes += [one for one in code.co_consts if isinstance(one, CodeType)]
         constants = [
             None if one is function.__doc__ or isinstance(one, CodeType) else one

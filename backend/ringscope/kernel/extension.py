@@ -1,7 +1,7 @@
-"""The extension module with machine code that was built ahead of time; it needs no numba.
+"""Load the extension module with prebuilt machine code for kernels. It works without numba.
 
-Each of its functions is named after the digest of a kernel and the types of its arguments.  So
-after an edit the old code is not found, and that of other kernels still is.
+Each function in it is named after a kernel's digest and argument types. So after a kernel is
+edited, its old code is no longer found, while the other kernels keep theirs.
 """
 
 from collections.abc import Callable, Iterable
@@ -19,20 +19,20 @@ from ringscope.kernel.digest import KernelDigest, hashed
 
 
 def _processor() -> str:
-    """Return LLVM's name of the kind of processor to compile for; empty: any."""
+    """Return LLVM's name of the processor type to compile for, or "" for a generic build."""
     vectors = np.show_config("dicts").get("SIMD Extensions", {})
     has = {*vectors.get("baseline", ()), *vectors.get("found", ())}
     return "x86-64-v3" if has & {"AVX2", "X86_V3"} else ""
 
 
 PROCESSOR = _processor()
-#: Another kind of processor, or another Python, looks for another file.
+#: The file name includes the processor type and the Python version, so that builds never mix.
 NAME = f"_built_{PROCESSOR.replace('-', '_') or 'any'}"
 FILE = Path(__file__).with_name(NAME + EXTENSION_SUFFIXES[0])
 
 
 def load(file: Path) -> ModuleType:
-    """Return the module in `file`; raises ImportError if there is none that works here."""
+    """Import the extension module from `file`. Raise ImportError if it is missing or unusable."""
     spec = spec_from_file_location(NAME, file, loader=ExtensionFileLoader(NAME, str(file)))
     assert spec is not None
     return module_from_spec(spec)
@@ -40,24 +40,24 @@ def load(file: Path) -> ModuleType:
 
 @cache
 def installed() -> ModuleType | None:
-    """Return the module of this installation, if it has one."""
+    """Return this installation's extension module, or None if it has no usable one."""
     with suppress(ImportError):
         return load(FILE)
     return None
 
 
 def symbol(digest: KernelDigest, signature: str) -> str:
-    """Return the name of a kernel's machine code for arguments of these types."""
+    """Return the name, in the extension module, of a kernel compiled for these argument types."""
     return f"kernel_{hashed(digest.text, signature)}"
 
 
 def find(digest: KernelDigest, signature: str) -> Callable[..., Any] | None:
-    """Return a kernel's machine code for arguments of these types, if it was built."""
+    """Return the prebuilt function for a kernel and its argument types, or None if missing."""
     return getattr(installed(), symbol(digest, signature), None)
 
 
 def signature_of(arguments: Iterable[object]) -> str:
-    """Return the types of arguments in numba's notation; "?" stands for any unusual one."""
+    """Return the types of `arguments` in numba's notation, with "?" for an unsupported type."""
     return ", ".join(map(_type_of, arguments))
 
 

@@ -1,4 +1,4 @@
-"""Where machine code is kept for later processes."""
+"""The folders in which compiled kernels are cached for later processes."""
 
 import os
 from contextlib import suppress
@@ -8,15 +8,19 @@ from ringscope.system.files import can_create_in, user_cache
 
 
 def cache_folders(shared: bool = False) -> list[Path]:
-    """Return the folders, the best first; shared: only those that other installations use, too."""
+    """Return the folders for caching compiled kernels, in order of preference.
+
+    If `shared` is true, leave out the folder inside this installation. If `NUMBA_CACHE_DIR` is set,
+    only a folder below it is returned.
+    """
     if chosen := os.environ.get("NUMBA_CACHE_DIR"):
         return [Path(chosen).absolute() / "ringscope"]
     folders = [] if shared else [Path(__file__).parents[1] / "__pycache__" / "kernels"]
-    with suppress(RuntimeError):  # a user without a home
+    with suppress(RuntimeError):  # The user may have no home directory.
         folders.append(user_cache() / "ringscope")
     return folders
 
 
 def is_writable(folder: Path) -> bool:
-    """Return whether `folder` can be written, or be made."""
+    """Return whether files can be created in `folder`, after creating it if necessary."""
     return can_create_in(next(filter(os.path.exists, (folder, *folder.parents)), folder))

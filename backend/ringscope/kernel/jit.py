@@ -1,4 +1,4 @@
-"""Compiles a kernel at its first call, and keeps the machine code for other processes."""
+"""Compile a kernel with numba at its first call, and cache the machine code for other processes."""
 
 import os
 import sys
@@ -18,26 +18,27 @@ from ringscope.kernel.folders import cache_folders, is_writable
 
 
 def cached(function: Callable[..., Any], digest: KernelDigest) -> Any:
-    """Return numba's form of `function`, which looks for its machine code before it compiles."""
+    """Wrap `function` with numba's JIT compiler, using our disk cache and progress display."""
     jitted = compiler.outer(function)
     compile_silently = jitted.compile
 
     def compile_(signature: object) -> object:
         with progress.shown(digest.kernels):
-            # The cache would take a text and the types that it names for different signatures.
+            # The cache would treat a signature string and the equivalent types as different keys.
             return compile_silently(normalize_signature(signature)[0])
 
     jitted.compile = compile_
-    if os.path.isfile(function.__code__.co_filename):  # numba imports its module by name
+    # Caching needs a real file, because numba imports the kernel's module by name.
+    if os.path.isfile(function.__code__.co_filename):
         jitted._cache = _Cache(function)
     return jitted
 
 
 def _folder_of(function: Callable[..., Any]) -> Path:
-    """Return a folder named after the digest, and delete those of earlier digests.
+    """Return the cache folder for the current digest of `function`, and delete outdated folders.
 
-    numba itself compares only the file of the kernel, and would reuse code compiled with older
-    kernels and constants of other modules.
+    numba itself checks only the kernel's source file. It would reuse code that was compiled with
+    older kernels and constants from other modules.
     """
     name = f"{function.__name__.strip('<>')}-{hashed(name_of(function), sys.version)}"
     folders = [home / f"{name}-{digest_of(function).text}" for home in cache_folders()]
@@ -49,7 +50,7 @@ def _folder_of(function: Callable[..., Any]) -> Path:
 
 
 class _Folder(UserProvidedCacheLocator):
-    """The name of the folder says all: it does not matter what else the source file holds."""
+    """Makes numba cache a kernel in a folder named after its digest, ignoring source timestamps."""
 
     def __init__(self, function: Callable[..., Any], file: str) -> None:
         self._py_file, self._lineno, self._cache_path = file, 0, str(_folder_of(function))
@@ -66,16 +67,17 @@ class _Files(CompileResultCacheImpl):
     _locator_classes = [_Folder]  # noqa: RUF012  numba's other folders may have stale code
 
     def get_filename_base(self, fullname: str, abiflags: str) -> str:
-        return "code"  # the folder names the kernel, and Windows limits a path to 260 characters
+        # The folder already names the kernel, and Windows limits paths to 260 characters.
+        return "code"
 
 
 class _Cache(FunctionCache):
-    """Keeps machine code while the disk has room for it."""
+    """numba's function cache, except that it ignores disk errors such as a full disk."""
 
     _impl_class = _Files
 
     def load_overload(self, *what: Any) -> Any:
-        with suppress(OSError):  # the folder of another user
+        with suppress(OSError):  # The folder may belong to another user.
             return super().load_overload(*what)
         return None
 

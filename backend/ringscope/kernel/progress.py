@@ -1,4 +1,4 @@
-"""Tells on stderr that numba is compiling, and at a terminal how far it has come."""
+"""Report on stderr that numba is compiling, with a progress counter if stderr is a terminal."""
 
 import sys
 from collections.abc import Iterator, Set
@@ -10,7 +10,7 @@ from numba.core.event import Listener, install_listener
 
 
 class _Progress(Listener):
-    """Is silent until numba begins with a kernel, which it does not if it finds machine code."""
+    """Prints progress whenever numba starts to compile a kernel. Cached kernels print nothing."""
 
     current: "_Progress | None" = None
     has_spoken = False
@@ -40,14 +40,17 @@ class _Progress(Listener):
 
 
 def _say(text: str) -> None:
-    with suppress(AttributeError, OSError):  # stderr is closed; that is no reason to lose a run
+    with suppress(AttributeError, OSError):  # A closed stderr must not abort the run.
         sys.stderr.write(text)
         sys.stderr.flush()
 
 
 @contextmanager
 def shown(kernels: Set[str]) -> Iterator[None]:
-    """Return a context in which these kernels may be compiled; an outer one counts for both."""
+    """Show progress while any of the named `kernels` are compiled inside this context.
+
+    If such contexts are nested, only the outermost one shows progress.
+    """
     with global_compiler_lock:
         if _Progress.current is not None:
             yield

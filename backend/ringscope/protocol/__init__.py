@@ -1,5 +1,8 @@
-"""Layer 2, peer to peer: what each peer runs, as pure functions of a tick.
+"""Layer 2, the protocols that each built-in peer runs.
 
-`membership` is the course's MP1Node, `store` its MP2Node.  `ring` connects them: it turns a member
-list into the replicas of each key.
+`membership` (the course's MP1Node) maintains each peer's list of live members. `ring` turns such a
+list into the replicas of each key. `store` (the course's MP2Node) keeps the keys on those replicas.
+Begin with `membership.gossip` or `store.node`.
+
+The code does no I/O and reads no clock. The simulation calls it with the tick and the messages.
 """

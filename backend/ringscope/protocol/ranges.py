@@ -1,4 +1,4 @@
-"""Sets of positions on the ring, as ranges."""
+"""Sets of positions on the hash ring, stored as sorted ranges."""
 
 from __future__ import annotations
 
@@ -12,16 +12,17 @@ FULL_CIRCLE = 1 << 64
 
 
 class Ranges(msgspec.Struct, frozen=True, gc=False):
-    """An immutable set of positions, with `in`, `|`, `&` and `-`.
+    """An immutable set of ring positions that supports `in`, `|`, `&` and `-`.
 
-    bounds: ascending; a range begins at each even index and ends before the next bound.
+    `bounds` has the start and the exclusive end of each range, in ascending order. For example, (2,
+    4, 7, 8) is the set {2, 3, 7}.
     """
 
     bounds: tuple[int, ...] = ()
 
     @classmethod
     def of(cls, ranges: Iterable[tuple[int, int]]) -> Ranges:
-        """Return the union of ascending `ranges` that do not overlap, each as start and end."""
+        """Return the union of (start, end) pairs, which must be ascending and must not overlap."""
         bounds: list[int] = []
         for start, end in ranges:
             if bounds and bounds[-1] == start:
@@ -74,4 +75,5 @@ class Ranges(msgspec.Struct, frozen=True, gc=False):
         return Ranges(bounds[:-1] if bounds[-1:] == (FULL_CIRCLE,) else (*bounds, FULL_CIRCLE))
 
 
+#: The empty set.
 NOWHERE = Ranges()

@@ -1,10 +1,11 @@
-"""The consistent-hashing ring: positions of peers and keys, and the replica set of a key.
+"""The consistent-hashing ring, which decides on which peers a key is stored.
 
-Positions are 64-bit MurmurHash3 values, wide enough that they do not collide in practice; equal
-ones are ordered by peer.  With several positions per peer (the virtual nodes of Chord and Dynamo)
-keys spread more evenly.  The replica set of a key are the first different peers at or clockwise of
-its position: primary, secondary, tertiary.  Rings are immutable; peers with equal member lists
-share one.
+Peers and keys are hashed to positions on a circle. The *replica set* of a key consists of the first
+distinct peers at or clockwise from its position. The first of them is the *primary*. Keys spread
+more evenly if each peer has several positions (the virtual nodes of Chord and Dynamo).
+
+Positions are 64-bit MurmurHash3 values, so they do not collide in practice. Equal positions are
+ordered by peer number. Rings are immutable, and peers with equal member lists share one ring.
 """
 
 from bisect import bisect_left
@@ -17,7 +18,7 @@ import mmh3
 from ringscope.protocol.ranges import FULL_CIRCLE as FULL_CIRCLE
 from ringscope.protocol.ranges import NOWHERE, Ranges
 
-#: Keys whose replica sets a ring caches.
+#: The maximum number of keys whose replica sets a ring caches.
 CACHED_KEYS = 1 << 14
 
 ReplicaSet: TypeAlias = tuple[int, ...]
@@ -25,18 +26,21 @@ ReplicaSet: TypeAlias = tuple[int, ...]
 
 @lru_cache(maxsize=1 << 16)
 def peer_positions(peer: int, count: int = 1) -> tuple[int, ...]:
-    """Return the positions of `peer` (numbered from 1), each below `FULL_CIRCLE`."""
+    """Return `count` ring positions for `peer` (numbered from 1), each below `FULL_CIRCLE`."""
     address = f"{peer}.0.0.0:0"
     return tuple(mmh3.hash64(address, seed=n, signed=False)[0] for n in range(count))
 
 
 def key_position(key: str) -> int:
-    """Return the position of `key`, below `FULL_CIRCLE`."""
+    """Return the ring position of `key`, which is below `FULL_CIRCLE`."""
     return mmh3.hash64(key, signed=False)[0]
 
 
 class Positions(NamedTuple):
-    """The hash functions of a ring; a student's C++ and a `RingLayout` have their own."""
+    """The hash functions that place peers and keys on a ring.
+
+    The defaults are those of the built-in store. A student's C++ and a `RingLayout` have their own.
+    """
 
     of_peer: Callable[[int, int], tuple[int, ...]] = peer_positions
     of_key: Callable[[str], int] = key_position
@@ -46,25 +50,28 @@ OWN_POSITIONS = Positions()
 
 
 class Placement(NamedTuple):
-    """Number of replicas of a key, and of positions of a peer.  `Ring` takes its items."""
+    """The number of replicas per key, and of ring positions per peer.
+
+    The items match the arguments of `Ring`, as in `Ring(members, *placement)`.
+    """
 
     replicas: int = 3
     virtual_nodes: int = 1
 
     @property
     def positions(self) -> Positions:
-        """Where peers and keys are."""
+        """The hash functions that place peers and keys on the ring."""
         return OWN_POSITIONS
 
 
 class ForeignPlacement(Placement):
-    """A placement with the positions of a user's code, as a third item.
+    """A `Placement` with a third item: the hash functions of a user's code.
 
-    Users may unpack a plain `Placement`, so that stays a pair.
+    This is a separate class because users may unpack a plain `Placement` as a pair.
     """
 
     def __new__(cls, replicas: int, virtual_nodes: int, positions: Positions) -> Self:
-        """Return it with all three items."""
+        """Create the tuple (replicas, virtual_nodes, positions)."""
         return tuple.__new__(cls, (replicas, virtual_nodes, positions))
 
     def __repr__(self) -> str:
@@ -72,26 +79,29 @@ class ForeignPlacement(Placement):
 
     @property
     def positions(self) -> Positions:
-        """Where peers and keys are."""
+        """The hash functions that place peers and keys on the ring."""
         return cast(Positions, [*self][2])
 
 
-#: As in the course.
+#: Three replicas per key and one position per peer, as in the course.
 DEFAULT_PLACEMENT = Placement()
 
 
 def listed_peers(bits: bytes) -> list[int]:
-    """Return the peers whose bits are set; the first bit is that of peer 1."""
+    """Return the peers whose bits are set. The highest bit of the first byte is peer 1."""
     digits = f"{int.from_bytes(bits):0{8 * len(bits)}b}"
     return [peer for peer, digit in enumerate(digits, 1) if digit == "1"]
 
 
 class Ring:
-    """Members in ring order, and the replica sets that follow.
+    """An immutable consistent-hashing ring, which maps each key to its replicas.
 
-    replicas(key): the replica set of a key, primary first; smaller than `Placement.replicas` if the
-    ring has fewer members.
-    sets: by position of the ring, the replica set of the keys from the previous position up to it.
+    Attributes:
+        members: The peers in ring order.
+        replicas: A function that returns the replica set of a key, primary first. The set is
+            smaller than requested if the ring has too few members.
+        sets: For each peer position in ring order, the replica set of the keys between the previous
+            position and this one.
     """
 
     def __init__(
@@ -119,7 +129,7 @@ class Ring:
         return self is other or (isinstance(other, Ring) and self.sets == other.sets)
 
     def __reduce__(self) -> tuple[object, ...]:
-        return Ring, (self.members, *self._placement)  # checkpoints need none of its caches
+        return Ring, (self.members, *self._placement)  # Checkpoints do not need the caches.
 
     @cached_property
     def listed(self) -> frozenset[int]:
@@ -132,17 +142,17 @@ class Ring:
         return min(self.members)
 
     def without(self, peers: Collection[int]) -> "Ring":
-        """Return the ring of the other members."""
+        """Return a new ring with the same members except `peers`."""
         return Ring((peer for peer in self.members if peer not in peers), *self._placement)
 
     def ranges(self, peer: int) -> Ranges:
-        """Return the positions of the keys that `peer` replicates."""
+        """Return the ring positions of all keys that `peer` is a replica of."""
         if peer not in self._ranges:
             self._ranges[peer] = Ranges.of(arc[:2] for arc in self._arcs(peer))
         return self._ranges[peer]
 
     def shared_ranges(self, peer: int) -> dict[int, Ranges]:
-        """Return the other members of the replica sets of `peer`, with what both replicate."""
+        """Map each peer that shares keys with `peer` to the ranges that both are replicas of."""
         if peer not in self._shared:
             arcs: dict[int, list[tuple[int, int]]] = {}
             for first, end, replicas in self._arcs(peer):
@@ -152,7 +162,7 @@ class Ring:
         return self._shared[peer]
 
     def differences(self, other: "Ring", peer: int) -> Ranges:
-        """Return the ranges of `peer` for which the `other` ring names other replicas."""
+        """Return the ranges of `peer` on this ring that have another replica set on `other`."""
         if other is self:
             return NOWHERE
         if not other.members:
@@ -168,7 +178,7 @@ class Ring:
         return Ranges.of(found)
 
     def _arcs(self, peer: int) -> list[tuple[int, int, ReplicaSet]]:
-        """Return start, end and replica set of each arc that `peer` replicates, in order."""
+        """Return (start, end, replica set) for each arc that `peer` is a replica of, in order."""
         if peer not in self._arcs_of:
             positions, sets, places = self._positions, self.sets, set[int]()
             for position in self._of_peer(peer, self._placement.virtual_nodes) if sets else ():
@@ -185,9 +195,10 @@ class Ring:
         return self._arcs_of[peer]
 
     def owned_ranges(self, peer: int) -> tuple[int, ...]:
-        """Return, for each position of `peer`, the length of the range whose keys it replicates.
+        """Return, for each position of `peer`, the length of the range that it replicates there.
 
-        Ranges extend counter-clockwise, up to the next position of `peer`; 0: it is no member.
+        A range extends counter-clockwise from the position, at most to the next position of `peer`.
+        All lengths are 0 if `peer` is not a member.
         """
         positions = self._of_peer(peer, self._placement.virtual_nodes)
         if peer not in self.members:
@@ -202,16 +213,16 @@ class Ring:
         return (position - self._positions[place]) % FULL_CIRCLE or FULL_CIRCLE
 
     def replica_sets(self, peer: int) -> tuple[ReplicaSet, ...]:
-        """Return the replica sets that include `peer`; none if it is no member."""
+        """Return the distinct replica sets that include `peer`."""
         if peer not in self._sets_of:
             self._sets_of[peer] = tuple(dict.fromkeys(s for s in self.sets if peer in s))
         return self._sets_of[peer]
 
 
 def _replica_sets(owners: tuple[int, ...], count: int) -> list[ReplicaSet]:
-    """Return for each position the first `count` different owners from there, clockwise."""
+    """Return, for each ring position, the first `count` distinct owners clockwise from there."""
     around = owners + owners
-    if len({*owners}) == len(owners):  # then they are the next ones
+    if len({*owners}) == len(owners):  # Each peer has only one position.
         return [around[place : place + count] for place in range(len(owners))]
     found: ReplicaSet = ()
     sets = []
@@ -222,13 +233,13 @@ def _replica_sets(owners: tuple[int, ...], count: int) -> list[ReplicaSet]:
 
 
 class _ReplicaSets(dict[str, ReplicaSet]):
-    """Replica sets by key, computed at the first access and cached."""
+    """Maps each key to its replica set, which is computed on first access and cached."""
 
     def __init__(
         self, positions: list[int], sets: list[ReplicaSet], of_key: Callable[[str], int]
     ) -> None:
         self._positions, self._of_key = positions, of_key
-        self._sets = [*sets, sets[0]]  # the last entry closes the circle
+        self._sets = [*sets, sets[0]]  # Keys after the last position wrap around to the first.
 
     def __missing__(self, key: str) -> ReplicaSet:
         if len(self) >= CACHED_KEYS:

@@ -1,9 +1,11 @@
 """All-to-all heartbeats: each peer sends its heartbeat to every member in each tick.
 
-The simplest failure detector of the course: complete, accurate and fast, for N² messages a tick.  A
-message carries the heartbeat of its sender only.  Replies to join requests carry a member list:
-joining peers send one, and each member asks another from time to time, so that peers which joined
-through different members find each other.
+This is the simplest failure detector of the course. It is complete, accurate and fast, but costs N²
+messages per tick.
+
+A regular message carries only the heartbeat of its sender. Member lists travel only in replies to
+join requests. So members also send a join request from time to time. That lets peers find each
+other even if they joined through different members.
 """
 
 from ringscope.emulnet.codes import Codes
@@ -34,7 +36,7 @@ from ringscope.randomness import draw_below
 
 @kernel
 def turn(me: LocalView, now: int, rules: MembershipConfig, inbox: Inbox, outbox: Codes) -> None:
-    """Process the heartbeats received, then send the own one."""
+    """Run one turn of a peer: process the received heartbeats, then send its own heartbeat."""
     for message in inbox.messages:
         kind, place = unpack_message(message)
         source, report = inbox.senders[place], inbox.reports[place]
@@ -54,8 +56,10 @@ def turn(me: LocalView, now: int, rules: MembershipConfig, inbox: Inbox, outbox:
 
 @kernel
 def send_heartbeats(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) -> None:
-    """Send the heartbeat to all members, and from time to time to removed peers; ask one for its
-    list.
+    """Send this peer's heartbeat to all members.
+
+    Every `RECONNECT_TICKS`, also send it to the removed peers, and draw a random peer. If that peer
+    is a member, it gets a join request instead, so that it replies with its member list.
     """
     reconnect = is_time_to_reconnect(me, now)
     asked = draw_below(me.size, rules.key, now, me.number, 0) if reconnect else me.number
@@ -69,7 +73,10 @@ def send_heartbeats(me: LocalView, now: int, rules: MembershipConfig, outbox: Co
 
 
 def spread(peers: int) -> int:
-    """Return the ticks until all peers have a change: a peer that missed it asks for a list."""
+    """Return the number of ticks until a membership change usually reaches all `peers`.
+
+    A peer that missed the change finds out when it next requests a member list.
+    """
     return 2 * RECONNECT_TICKS if peers > 1 else 1
 
 

@@ -1,9 +1,11 @@
 """Gossip-style failure detection: each peer sends its member list to a few random members.
 
-After van Renesse, Minsky and Hayden, "A Gossip-Style Failure Detection Service" (1998).  Each peer
-increases its own heartbeat every tick and sends its member list to `FANOUT` random members.  A
-member whose heartbeat has not grown for more than `T_FAIL` ticks is *suspected*: it is left out of
-gossip and gets none.  After more than `T_CLEANUP` ticks it is *removed*.
+In every tick, each peer increases its own heartbeat and sends its member list to `FANOUT` random
+members. A member whose heartbeat has not grown for more than `T_FAIL` ticks is *suspected*. It is
+left out of the lists that are sent, and receives no gossip. After more than `T_CLEANUP` ticks it is
+*removed*.
+
+This follows van Renesse, Minsky and Hayden, "A Gossip-Style Failure Detection Service" (1998).
 """
 
 from math import ceil, log, log2
@@ -34,7 +36,7 @@ from ringscope.randomness import draw_below
 
 @kernel
 def turn(me: LocalView, now: int, rules: MembershipConfig, inbox: Inbox, outbox: Codes) -> None:
-    """Merge the member lists received, advance the heartbeat, and gossip."""
+    """Run one turn of a peer: merge the received member lists, increase its heartbeat, gossip."""
     for message in inbox.messages:
         kind, place = unpack_message(message)
         report = inbox.reports[place]
@@ -49,7 +51,10 @@ def turn(me: LocalView, now: int, rules: MembershipConfig, inbox: Inbox, outbox:
 
 @kernel
 def gossip(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) -> None:
-    """Send the member list to `FANOUT` random members, and from time to time to a removed one."""
+    """Send this peer's member list to up to `FANOUT` random members that it does not suspect.
+
+    Every `RECONNECT_TICKS`, also send it to one random removed peer, so that partitions can merge.
+    """
     if has_at_most(me.report, rules.fanout + 1):
         for member in range(me.size):
             if member != me.number and me.report[member] >= 0:
@@ -57,6 +62,7 @@ def gossip(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) -> N
     else:
         send_to_random(me, now, rules, outbox)
     if is_time_to_reconnect(me, now) and has_removed(me.last_seen):
+        # Start far above the attempts of `send_to_random`, so that the draws are independent.
         attempt = 1 << 20
         member = draw_below(me.size, rules.key, now, me.number, attempt)
         while me.last_seen[member] != REMOVED:
@@ -67,7 +73,7 @@ def gossip(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) -> N
 
 @kernel
 def has_at_most(report: Row, most: int) -> bool:
-    """Return whether the report lists at most `most` trusted members, its own peer included."""
+    """Return whether `report` has at most `most` unsuspected members, counting its own peer."""
     found = 0
     for member in range(report.shape[0]):
         found += report[member] >= 0
@@ -78,7 +84,10 @@ def has_at_most(report: Row, most: int) -> bool:
 
 @kernel
 def send_to_random(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) -> None:
-    """Send the member list to `FANOUT` different random members."""
+    """Send the member list to `FANOUT` distinct random members that are not suspected.
+
+    There must be at least that many, or the loop never ends.
+    """
     first = outbox[0] + 1
     attempt = 0
     while outbox[0] + 1 - first < rules.fanout:
@@ -93,7 +102,7 @@ def send_to_random(me: LocalView, now: int, rules: MembershipConfig, outbox: Cod
 
 @kernel
 def has_removed(last_seen: Row) -> bool:
-    """Return whether any member has been removed."""
+    """Return whether any peer in this member list is marked as `REMOVED`."""
     found = False
     for member in range(last_seen.shape[0]):
         found |= last_seen[member] == REMOVED
@@ -101,10 +110,10 @@ def has_removed(last_seen: Row) -> bool:
 
 
 def spread(peers: int) -> int:
-    """Return the ticks until all peers have a change, doubled to allow for lost messages.
+    """Return the number of ticks until a membership change usually reaches all `peers`.
 
-    A rumour told to one random peer a tick reaches n peers within about log2 n + ln n ticks
-    (Pittel, 1987, "On Spreading a Rumor").
+    If each peer passes an update to one random peer per tick, n peers have it within about log2 n +
+    ln n ticks (Pittel, 1987, "On Spreading a Rumor"). We double that to allow for loss.
     """
     return 2 * ceil(log2(peers) + log(peers)) if peers > 1 else 1
 

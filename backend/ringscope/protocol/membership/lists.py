@@ -1,17 +1,21 @@
 """Member lists, and the rules that all membership protocols share.
 
-Row i of `heartbeat` and `last_seen` is the member list of peer i.  A peer reads its own row and the
-reports in its messages, nothing else.  Its `report` has for each member its heartbeat, or that it
-is suspected or not listed; messages carry the report as of the tick in which they were sent.
+The member list of a peer consists of three rows, with one cell for each peer of the run:
 
-A protocol is a function that runs one turn of a peer (see `MembershipProtocol`).  It emits no
-events: that a member was listed, suspected, trusted again or removed follows from the difference
-between a peer's report and the one of its previous turn, usually the tick before.
+- `heartbeat` has the highest heartbeat received from each member.
+- `last_seen` has the tick in which that heartbeat arrived, or `ABSENT` or `REMOVED`.
+- `report` is what the peer sends to others: each heartbeat, or `SUSPECT` or `UNLISTED`.
 
-A heartbeat starts at the tick in which its peer starts, as the gossip paper proposes, so a
-restarted peer exceeds its former heartbeat.  The last heartbeat of a removed member is kept: only a
-newer one adds it again.  Peers are numbered from 0 here.  Rows may be wider than the number of
-peers; the extra cells stay unlisted.
+A peer reads only its own rows and the reports in its messages. A message carries the report as it
+was in the tick of sending. Peers are numbered from 0 here. A row may be wider than the number of
+peers, and its extra cells stay unlisted.
+
+A protocol is a function that runs one turn of a peer (see `MembershipProtocol`). It emits no
+events. The simulation derives them by comparing a peer's report with that of its previous turn.
+
+A heartbeat starts at the tick in which its peer starts, as the gossip paper proposes. So a
+restarted peer exceeds its former heartbeat. The last heartbeat of a removed member is kept, so that
+only a newer heartbeat adds the member again.
 """
 
 from collections.abc import Callable
@@ -25,29 +29,36 @@ from ringscope.emulnet.codes import KIND_SHIFT, PEER_BITS, PEER_MASK, Codes, enc
 from ringscope.kernel import kernel
 
 Row: TypeAlias = NDArray[np.signedinteger[Any]]
-#: [peer, member]
+#: A matrix of rows, indexed by [peer, member].
 Rows: TypeAlias = np.ndarray[tuple[int, int], np.dtype[np.signedinteger[Any]]]
 
-# in `last_seen`: the tick of the last new heartbeat, or why the member is not listed
+# These replace the tick in `last_seen` if a peer was never listed, or is no longer listed.
 ABSENT, REMOVED = -2, -1
-# in a report, instead of a heartbeat
+# These replace the heartbeat in a report.
 UNLISTED, SUSPECT = -1, -2
-# in `own`
+# The indexes of `LocalView.own`.
 STATE, SINCE, LAST_TURN, SEEKS = range(4)
-# the states of a peer
+# The values of `own[STATE]`.
 DOWN, JOINING, MEMBER, LEAVING = 0, 1, 2, 3
 
 #: Ticks until a join request without an answer is repeated.
 JOIN_RETRY_TICKS = 5
-#: Ticks between messages to removed members: healed partitions merge, and a restarted introducer is
-#: found.
+#: Ticks between messages to removed members. These messages merge the sides of a healed partition,
+#: and find a restarted introducer.
 RECONNECT_TICKS = 10
 
 
 class LocalView(NamedTuple):
-    """What one peer knows and may change: its own rows, a cell for each member.
+    """The membership state of one peer, which a protocol may read and change.
 
-    own: its state, the tick of its start, that of its last turn, and whether it is in `seek_group`.
+    Attributes:
+        number: The peer's number, from 0.
+        size: The number of peers in the run.
+        own: Four cells: the peer's state, the tick of its start, the tick of its last turn, and
+            whether it is looking for the group with `seek_group`.
+        heartbeat: The highest known heartbeat of each member.
+        last_seen: The tick in which each heartbeat last grew, or `ABSENT` or `REMOVED`.
+        report: The member list as it is sent: each heartbeat, or `SUSPECT` or `UNLISTED`.
     """
 
     number: int
@@ -59,7 +70,11 @@ class LocalView(NamedTuple):
 
 
 class Inbox(NamedTuple):
-    """The messages that a peer receives in a tick; see `unpack_message`."""
+    """The membership messages that a peer receives in one tick.
+
+    `unpack_message` splits each of the `messages` into its kind and an index. That index selects
+    the sender in `senders`, and the sender's member list in `reports`.
+    """
 
     messages: Codes
     reports: Rows
@@ -67,7 +82,14 @@ class Inbox(NamedTuple):
 
 
 class MembershipConfig(NamedTuple):
-    """The settings of a scenario for membership; `key`: of the random stream."""
+    """The membership settings of a scenario.
+
+    Attributes:
+        t_fail: A member is suspected after more than this number of ticks without a new heartbeat.
+        t_cleanup: A member is removed after more than this number of such ticks.
+        fanout: The number of members that a peer gossips to in each tick.
+        key: The key of the protocol's random stream.
+    """
 
     t_fail: int
     t_cleanup: int
@@ -76,11 +98,12 @@ class MembershipConfig(NamedTuple):
 
 
 class MessageKind(NamedTuple):
-    """A kind of message.
+    """The description of one kind of membership message.
 
-    name: in events.
-    carries: its content in words; "{}" is the number of members.
-    is_list: whether it carries the sender's member list, or only its heartbeat.
+    Attributes:
+        name: The name that events use.
+        carries: The content in words, where "{}" stands for the number of members.
+        is_list: Whether it carries the sender's whole member list, or only the sender's heartbeat.
     """
 
     name: str
@@ -90,12 +113,15 @@ class MessageKind(NamedTuple):
 
 @dataclass(frozen=True)
 class MembershipProtocol:
-    """A membership protocol.
+    """A membership protocol that a scenario can select.
 
-    name: in `MEMBERSHIP: NAME`; about: what it does, in a sentence. turn(me, now, rules, inbox,
-    outbox): runs the turn of a peer in tick `now`.
-    kind: of its regular message, number `REGULAR`; the others are shared (`SHARED_KINDS`).
-    spread(peers): ticks within which a change usually reaches all peers.
+    Attributes:
+        name: The value of the scenario's `MEMBERSHIP` setting.
+        about: A one-sentence description.
+        turn: Runs one turn of a peer, when called as `turn(me, now, rules, inbox, outbox)`.
+        kind: Describes its `REGULAR` message. All protocols also use the `SHARED_KINDS`.
+        spread: Given the number of peers, returns the ticks within which a change usually reaches
+            all of them.
     """
 
     name: str
@@ -106,11 +132,11 @@ class MembershipProtocol:
 
     @property
     def kinds(self) -> tuple[MessageKind, ...]:
-        """All kinds of its messages, by number."""
+        """All kinds of messages of this protocol, indexed by their number."""
         return self.kind, *SHARED_KINDS
 
 
-#: Numbers of kinds of messages.
+#: The numbers of the kinds of messages, which index `MembershipProtocol.kinds`.
 REGULAR, JOIN_REQUEST, JOIN_REPLY, GOODBYE = range(4)
 SHARED_KINDS = (
     MessageKind("join-request", "a request to join the group", False),
@@ -124,14 +150,14 @@ SHARED_KINDS = (
 
 @kernel
 def send(outbox: Codes, kind: int, source: int, target: int) -> None:
-    """Add a message to an outbox; its first cell counts the messages."""
+    """Append a message to `outbox`, whose first cell holds the number of messages."""
     outbox[0] += 1
     outbox[outbox[0]] = encode(kind, source, target)
 
 
 @kernel
 def unpack_message(message: int) -> tuple[int, int]:
-    """Return the kind of a message in an inbox, and the index of its report."""
+    """Return the kind of a received message, and its index in `Inbox.reports` and `senders`."""
     return message >> KIND_SHIFT, (message >> PEER_BITS) & PEER_MASK
 
 
@@ -140,9 +166,9 @@ def unpack_message(message: int) -> tuple[int, int]:
 
 @kernel
 def merge(heartbeat: Row, last_seen: Row, report: Row, now: int) -> None:
-    """Take over each heartbeat of a received `report` that is newer than the known one.
+    """Copy each higher heartbeat from a received `report`, and set its `last_seen` to `now`.
 
-    One loop without a branch over rows that do not overlap: compilers vectorise it.
+    The loop is kept simple so that the compiler can vectorise it. The rows must not overlap.
     """
     this_tick = last_seen.dtype.type(now)
     for member in range(heartbeat.shape[0]):
@@ -157,20 +183,21 @@ def merge(heartbeat: Row, last_seen: Row, report: Row, now: int) -> None:
 
 @kernel
 def handle_membership(me: LocalView, kind: int, source: int, report: Row, outbox: Codes) -> bool:
-    """Process joins and goodbyes; return whether the report in the message is to be merged.
+    """Handle the join or goodbye in a message. Return whether the caller should merge its `report`.
 
-    Any message from a member makes a joining peer a member.  Peers that seek the group admit each
-    other, since after a power failure there is no member.
+    A joining peer becomes a member when any member sends it a join reply or a regular message.
+    Peers that are looking for the group (`seek_group`) also admit each other, because no member is
+    left after a total outage.
     """
     if kind == GOODBYE:
-        if report[source] >= me.heartbeat[source]:  # else it has restarted since
+        if report[source] >= me.heartbeat[source]:  # Otherwise the sender has restarted since.
             me.heartbeat[source] = report[source]
             me.last_seen[source] = REMOVED
         return False
     if kind == JOIN_REQUEST:
         if me.own[STATE] == JOINING and me.own[SEEKS]:
             me.own[STATE] = MEMBER
-        if me.own[STATE] != MEMBER:  # only members can admit others
+        if me.own[STATE] != MEMBER:  # Only members can admit others.
             return False
         send(outbox, JOIN_REPLY, me.number, source)
     elif me.own[STATE] == JOINING:
@@ -183,9 +210,10 @@ def handle_membership(me: LocalView, kind: int, source: int, report: Row, outbox
 
 @kernel
 def advance_heartbeat(me: LocalView, now: int, rules: MembershipConfig) -> None:
-    """Increase the own heartbeat, remove members silent for `T_CLEANUP`, and write the report.
+    """Increase this peer's heartbeat, apply the timeouts, and rewrite the list that it sends.
 
-    Members silent for `T_FAIL` are suspected: their heartbeat is not reported.
+    Members that have been silent for more than `T_FAIL` ticks are reported as suspected. After more
+    than `T_CLEANUP` ticks they are removed.
     """
     me.heartbeat[me.number] += 1
     if me.last_seen[me.number] >= 0:
@@ -197,8 +225,10 @@ def advance_heartbeat(me: LocalView, now: int, rules: MembershipConfig) -> None:
 def write_report(
     heartbeat: Row, last_seen: Row, report: Row, now: int, t_fail: int, t_cleanup: int
 ) -> None:
-    """Write the report of a row and remove expired members, as `advance_heartbeat` says; no
-    branches.
+    """Fill `report` with each member's heartbeat, or with `SUSPECT` or `UNLISTED` if it timed out.
+
+    Members that have been silent for more than `t_cleanup` ticks are also marked as `REMOVED` in
+    `last_seen`. The loop is kept simple so that it compiles without branches.
     """
     cell = last_seen.dtype.type
     suspected = cell(max(now - t_fail, 0))
@@ -220,7 +250,7 @@ def write_report(
 
 @kernel
 def join_or_leave(me: LocalView, now: int, outbox: Codes) -> None:
-    """Run the turn of a peer that is joining or leaving."""
+    """Send the join request of a joining peer, or the goodbye of a leaving peer, if one is due."""
     if me.own[STATE] == JOINING:
         if not me.own[SEEKS]:
             send_join_request(me, now, outbox)
@@ -230,10 +260,10 @@ def join_or_leave(me: LocalView, now: int, outbox: Codes) -> None:
 
 @kernel
 def join_target(me: int, attempt: int, size: int) -> int:
-    """Return the peer to ask at this attempt; -1: all were asked, so `me` starts the group anew.
+    """Return the peer that gets join request number `attempt`, or -1 if all have been tried.
 
-    Joining peers ask the introducer (0) and, every second time, another peer in turn.  The
-    introducer asks all others in turn.
+    A joining peer alternates between the introducer (peer 0) and each other peer in turn. The
+    introducer itself tries all other peers in turn. After -1, `me` starts a new group.
     """
     if me == 0:
         return attempt + 1 if attempt + 1 < size else -1
@@ -246,8 +276,8 @@ def join_target(me: int, attempt: int, size: int) -> int:
 def send_join_request(me: LocalView, now: int, outbox: Codes) -> None:
     """Send a join request if one is due.
 
-    A peer that asked everyone without an answer becomes the group, and will contact the others as
-    if it had removed them.
+    If no peer has answered and all have been tried, this peer starts a group of its own. It then
+    marks the others as removed, so that it still contacts them from time to time.
     """
     waited = now - me.own[SINCE]
     if waited % JOIN_RETRY_TICKS >= now - me.own[LAST_TURN]:
@@ -264,9 +294,9 @@ def send_join_request(me: LocalView, now: int, outbox: Codes) -> None:
 def seek_group(me: LocalView, now: int, outbox: Codes) -> None:
     """Send the join requests of a peer that has restarted or joins late, if they are due.
 
-    It asks the introducer, then the next 4, 16, 64, ... peers unless it lists them.  It goes on as
-    a member until it has asked all: those who admitted it may be cut off from the group, or dead.
-    It never becomes a member by itself.
+    The peer first tries the introducer, and then the next 4, 16, 64, ... peers, except those that
+    it already lists. It continues after it is admitted until it has tried all peers, because the
+    peer that admitted it may be dead or cut off from the group. It never starts a group by itself.
     """
     attempt, waited = divmod(now - me.own[SINCE], JOIN_RETRY_TICKS)
     if waited >= now - me.own[LAST_TURN] or me.own[STATE] == LEAVING:
@@ -282,7 +312,7 @@ def seek_group(me: LocalView, now: int, outbox: Codes) -> None:
 
 @kernel
 def remove_absent(me: LocalView) -> None:
-    """Treat the peers that were never heard of as removed, so that they are contacted again."""
+    """Mark the peers that were never listed as removed, so that they get reconnection messages."""
     for member in range(me.size):
         if me.last_seen[member] == ABSENT:
             me.last_seen[member] = REMOVED
@@ -290,7 +320,7 @@ def remove_absent(me: LocalView) -> None:
 
 @kernel
 def send_goodbye(me: LocalView, outbox: Codes) -> None:
-    """Tell all members that this peer leaves; it is no member afterwards."""
+    """Send a goodbye to all members, and remove this peer from its own list."""
     for member in range(me.size):
         if member != me.number and me.last_seen[member] >= 0:
             send(outbox, GOODBYE, me.number, member)
@@ -299,12 +329,14 @@ def send_goodbye(me: LocalView, outbox: Codes) -> None:
 
 @kernel
 def is_time_to_reconnect(me: LocalView, now: int) -> bool:
-    """Return whether a multiple of the interval has passed since the last turn, even if the peer
-    was paused then.
+    """Return whether this peer should contact removed members in this turn.
+
+    That is due every `RECONNECT_TICKS`. A peer that was paused at that tick does it in its next
+    turn.
     """
     return bool((now + me.number) % RECONNECT_TICKS < now - me.own[LAST_TURN])
 
 
-#: Names of release 0.6.
+#: Aliases for code written against release 0.6.
 Kind, Membership = MessageKind, MembershipProtocol
 brings_news, beat, opened = handle_membership, advance_heartbeat, unpack_message

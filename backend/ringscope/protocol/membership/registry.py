@@ -1,4 +1,4 @@
-"""The membership protocols by their names in `MEMBERSHIP`."""
+"""The membership protocols, by the name that a scenario's `MEMBERSHIP` setting uses."""
 
 from dataclasses import replace
 
@@ -10,5 +10,6 @@ _MODULES = (
     all_to_all,
 )
 PROTOCOLS: dict[str, MembershipProtocol] = {one.PROTOCOL.name: one.PROTOCOL for one in _MODULES}
-#: No protocol at all: users' nodes keep the lists, and get the time to recover that gossip has.
+#: With `NODE`, no built-in protocol runs, because users' nodes maintain the lists themselves. They
+#: get as much time to recover as gossip does.
 PROTOCOLS["NODE"] = replace(gossip.PROTOCOL, name="NODE", about="each node keeps its own list")

@@ -1,6 +1,13 @@
-"""The course's MP2Node: a replicated key-value store with quorums and repair.
+"""The replicated key-value store (the course's MP2Node), with quorums and repair.
 
-Begin with `node`, which hands each message to the `coordinator`, the `replica`, `stabilisation`
-or the `hand_over`.  `recovery` decides when the store goes on after all its peers were down.
-The specification is docs/explanation/protocol.md.
+The specification is docs/explanation/protocol.md. Begin with `node.KeyValueNode`, which passes each
+of the `messages` to one of its parts:
+
+- `coordinator` runs client operations, and `replica` stores copies and answers coordinators.
+- `hand_over` decides when a new replica may answer, and `recovery` when to resume after an outage.
+- `stabilisation` and `settling` repair copies in the background.
+- `decommission` passes on the copies of a peer that leaves.
+
+`rules6` to `rules10` keep earlier versions of the protocol, so that stored runs can be reproduced.
+`buggy_stores` has deliberately broken variants for teaching.
 """

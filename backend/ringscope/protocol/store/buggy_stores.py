@@ -1,8 +1,10 @@
-"""Stores that a scenario can choose: the correct one, and ten that each lack one rule.
+"""The stores that a scenario can select: the correct one, and ten that each break one rule.
 
-`STORE: CASE-3` makes all peers run the third.  A case replaces one class by a small subclass, whose
-docstring states the bug.  The names of the cases do not: finding the missing rule is the task of
-the lesson *Detective*.  A new case is such a class and an entry in this module.
+For example, `STORE: CASE-3` makes all peers run the third buggy store. Each case replaces one class
+with a small subclass, whose docstring describes the bug to users. The names of the cases reveal
+nothing, because students have to find the bug in the lesson *Detective*.
+
+To add a case, write such a subclass and add it to `BUGGY_STORES`.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -157,11 +159,13 @@ class DiskIsNews(KeyValueNode):
 
 
 class BuggyStore(NamedTuple):
-    """A rule of the store, and the class that lacks it.
+    """A deliberately broken store, together with the rule that it breaks.
 
-    rule: its name in lessons; rule_text: the rule in a sentence.
-    component: replaces its base class in the node.
-    other_systems: the same rule in other databases.
+    Attributes:
+        rule: The short name of the rule, as lessons use it.
+        rule_text: The rule in one sentence.
+        component: The subclass with the bug. It replaces its base class in the node.
+        other_systems: A note on the same rule in real databases.
     """
 
     rule: str
@@ -171,11 +175,11 @@ class BuggyStore(NamedTuple):
 
     @property
     def bug(self) -> str:
-        """What the store does without the rule."""
+        """A description of the bug, taken from the docstring of `component`."""
         return " ".join((self.component.__doc__ or "").split())
 
     def node_class(self, sound: type[KeyValueNode]) -> type[KeyValueNode]:
-        """Return the class of a node that lacks the rule, and is like the `sound` one otherwise."""
+        """Return a subclass of the correct node class `sound` that has this bug."""
         if issubclass(self.component, KeyValueNode):
             return self._derive(self.component, sound)
         maker = f"make_{self.component.__mro__[1].__name__.lower()}"
@@ -184,11 +188,11 @@ class BuggyStore(NamedTuple):
     def _derive(self, *bases: type, **attributes: type) -> type:
         name = self.component.__name__ + bases[-1].__name__
         derived = type(name, bases, {"__slots__": (), **attributes})
-        globals()[name] = derived  # pickle, which makes the checkpoints, finds classes by name
+        globals()[name] = derived  # Checkpoints use pickle, which finds classes by name.
         return derived
 
 
-#: By the name in a scenario's `STORE`.
+#: The buggy stores, by the name that a scenario's `STORE` setting uses.
 BUGGY_STORES: dict[str, BuggyStore] = {
     "CASE-1": BuggyStore(
         "ask first",
@@ -265,7 +269,7 @@ _SOUND: dict[int, type[KeyValueNode]] = {
     6: KeyValueNode6, 7: KeyValueNode7, 8: KeyValueNode8, 9: KeyValueNode9, 10: KeyValueNode10,
     11: KeyValueNode,
 }  # fmt: skip
-#: Every store by its name, and by the first rules that it is played by.
+#: The node classes, by the name of the store and then by the first rules version that uses them.
 STORES = {"SOUND": _SOUND} | {
     name: {rules: case.node_class(sound) for rules, sound in _SOUND.items()}
     for name, case in BUGGY_STORES.items()
@@ -273,5 +277,5 @@ STORES = {"SOUND": _SOUND} | {
 
 
 def node_class(store: str, rules: int) -> type[KeyValueNode]:
-    """Return the class of the nodes of the store with this name, under these rules."""
+    """Return the node class for a store name, such as "SOUND" or "CASE-3", and a rules version."""
     return STORES[store][max(since for since in _SOUND if since <= rules)]

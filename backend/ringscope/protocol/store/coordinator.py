@@ -1,22 +1,26 @@
-"""Coordinator: executes client operations in a query round and a write round.
+"""The coordinator, which runs a client operation in a query round and, if needed, a write round.
 
-Query: ask all replicas of the key for their copies and wait for a quorum.  The newest copy decides
-whether the operation is possible (`ClientOperation.allows`).
-Write: send the new copy to all replicas and wait for a quorum.  A read does so only if the replicas
-differ (read repair).
+1. Query: request the copies of the key from all its replicas, and wait for a quorum. The newest
+   copy decides whether the operation is allowed (`ClientOperation.allows`).
+2. Write: send the new copy to all replicas, and wait for a quorum. A read or a refused write needs
+   this round only if no quorum holds the newest copy yet. It then *writes back* that copy.
 
 An operation is answered only when a quorum holds the newest copy, so every later quorum includes a
-replica that has it.  This is the register of Attiya, Bar-Noy and Dolev, with conditional writes as
-in Rystsov's CASPaxos.  If a promise to another writer is in the way of a repair, the operation
-queries again, exclusively, and writes what it finds with a version just above that promise.
+replica that has it. This is the register of Attiya, Bar-Noy and Dolev, with conditional writes as
+in Rystsov's CASPaxos.
 
-`failure` means that nothing was written.  After `timeout` the write may or may not take effect.
+A replica answers a writer's query with a *promise* to reject older copies. If such a promise blocks
+a write-back, the operation *repairs* the key instead: it queries again, excluding other writers,
+and writes the value that it finds with a version just above that promise.
+
+The outcome `failure` means that the client's value was not written. After `timeout`, the write may
+or may not take effect.
 
 Invariants of a pending operation:
 
 - Its quorum never shrinks, and no two of its queries have the same version.
-- `held` has only replies that fit the current round, of replicas that know each other.
-- Once the client's write is sent, it never queries again: it could find its own copy and fail.
+- `held` has only replies to the current round, from replicas that list each other as replicas.
+- Once the client's write is sent, it never queries again. It could find its own copy and fail.
 """
 
 from collections.abc import Iterator
@@ -44,14 +48,14 @@ from ringscope.protocol.store.messages import (
     make_repair_version,
 )
 
-#: Ticks until a silent replica gets the message again; a round trip takes two.
+#: Ticks until a message is sent again to a replica that has not replied. A round trip takes two.
 RESEND_TICKS = 3
 #: A tick after the end of every run.
 NEVER = 1 << 62
 
 
 class StoreConfig(NamedTuple):
-    """The settings of a scenario for the store; `timeout`: of an operation, in ticks."""
+    """The store settings of a scenario. `timeout` (per operation) and `t_cleanup` are in ticks."""
 
     timeout: int = 10
     replicas: int = 3
@@ -63,28 +67,31 @@ class StoreConfig(NamedTuple):
 class PendingOperation(msgspec.Struct, gc=False):
     """A client operation that has not been answered yet.
 
-    `started`, `last_sent`: ticks of its first and its last message to the replicas.
+    `started` is the tick of its first message to the replicas, and `last_sent` of its latest.
     """
 
     request: QueryRequest
     quorum: int
     started: int
     last_sent: int
-    #: By replica that has replied in this round: its copy (None: none).
+    #: The copy of each replica that has replied in this round, or None if it has no copy.
     held: dict[int, Copy | None] = msgspec.field(default_factory=dict)
-    #: The copy of the write round; None in the query round.
+    #: The proposal: the copy that the write round sends. It is None during the query round.
     goal: Copy | None = None
-    #: Whether `goal` is the client's write; else it repairs replicas that differ.
+    #: Whether `goal` is the client's write, rather than a write-back or a repair.
     writes: bool = False
-    #: By replica: its last reply that was counted.
+    #: The last reply that was counted from each replica, possibly in an earlier round.
     replies: dict[int, Reply] = msgspec.field(default_factory=dict)
-    #: The coordinator's clock at its start; a fault can set it apart from the tick.
+    #: The coordinator's clock when the operation started. A `SKEW` makes it differ from the tick.
     time: int = 0
-    #: See `WriteRequest`.
+    #: The replicas whose promises the write relies on. See `WriteRequest`.
     voters: Incarnations = msgspec.field(default_factory=dict)
 
     def newest(self) -> Copy | None:
-        """Return the newest copy that a replica reported, perhaps a tombstone; None: no copy."""
+        """Return the newest copy reported in this round, or None if no replica reported one.
+
+        The copy may be a tombstone.
+        """
         newest = None
         for copy in self.held.values():
             if copy is not None and (newest is None or copy.version > newest.version):
@@ -92,10 +99,10 @@ class PendingOperation(msgspec.Struct, gc=False):
         return newest
 
     def is_settled(self, newest: Copy | None) -> bool:
-        """Return whether a quorum has confirmed `newest`, so that no later operation misses it.
+        """Return whether a quorum holds `newest` uncontested, so that no later operation misses it.
 
-        Say an update has reached only peer 1 at tick 40.  If a read of peers 1 and 2 returned the
-        new value at tick 42, a read of peers 2 and 3 would return the old one at tick 44.
+        Suppose an update has reached only peer 1 at tick 40. If a read of peers 1 and 2 returned
+        the new value at tick 42, a read of peers 2 and 3 would return the old one at tick 44.
         """
         holders, replies = 0, self.replies
         for peer, copy in self.held.items():
@@ -104,12 +111,18 @@ class PendingOperation(msgspec.Struct, gc=False):
 
     @property
     def contested(self) -> list[int]:
-        """The replicas of this round whose copy counts for no quorum."""
+        """The replicas that reported a contested copy in this round.
+
+        Such a copy was stored although a promise rejects it, so it does not count towards a quorum.
+        """
         return [p for p, reply in self.replies.items() if reply.is_contested and p in self.held]
 
     @property
     def is_write_back_blocked(self) -> bool:
-        """Whether promises leave too few of this round's replicas to confirm the newest copy."""
+        """Whether writing back the newest copy would fail, because promises reject it.
+
+        Only the replicas that have replied in this round are considered.
+        """
         newest, willing = self.newest(), len(self.held)
         for peer, copy in self.held.items():
             if newest and copy != newest:
@@ -133,12 +146,15 @@ class PendingOperation(msgspec.Struct, gc=False):
 
     @property
     def is_declined(self) -> bool:
-        """Whether a replica of this query round has declined the repair, so promised nothing."""
+        """Whether a replica has declined the repair in this query round, and so made no promise."""
         return self.goal is None and any(self.replies[peer].declines_repair for peer in self.held)
 
     @property
     def accepted(self) -> int:
-        """Number of replicas that stored the write or, without one, allowed the operation."""
+        """The number of replicas that confirmed the client's write.
+
+        If that write was not sent, it is the number of replicas whose copy allows the operation.
+        """
         if self.writes:
             return len(self.held)
         allows, allowing = OPERATIONS[self.request.kind].allows, 0
@@ -148,7 +164,10 @@ class PendingOperation(msgspec.Struct, gc=False):
 
 
 class OperationResult(msgspec.Struct, frozen=True, gc=False):
-    """How an operation ended; `value`: what a successful read returns, else the value to write."""
+    """The result of a finished operation.
+
+    `value` is the value found by a successful read. Otherwise it is the value of the request.
+    """
 
     operation: PendingOperation
     outcome: Outcome
@@ -156,9 +175,11 @@ class OperationResult(msgspec.Struct, frozen=True, gc=False):
 
 
 class Coordinator:
-    """The operations that one peer coordinates, oldest first.
+    """Runs the client operations that were sent to one peer.
 
-    `due`: first tick in which an operation times out or a message has to be sent again.
+    Attributes:
+        pending: The unfinished operations by transaction number, oldest first.
+        due: The next tick in which `expire` and `retry` must be called.
     """
 
     __slots__ = ("_config", "_peer", "_reads_may_miss", "_send", "due", "pending")
@@ -168,18 +189,18 @@ class Coordinator:
         self.due = NEVER
         self._peer = peer
         self._config = config
-        #: Read quorums meet write quorums, but not each other: one read might see a write that is
-        #: under way and the next one miss it.  So such a read waits for more replicas.
+        #: Whether read quorums overlap write quorums, but not each other. One read could then see a
+        #: write in progress and the next read miss it, so such a read waits for more replicas.
         reads, writes = config.read_quorum, config.write_quorum
         self._reads_may_miss = 2 * reads <= config.replicas < reads + writes
         self._send = send
 
     def state_for_hash(self) -> object:
-        """Return the state that `state_hash` covers."""
+        """Return the data that represents this object in the hash of a run's state."""
         return self.due, self.pending
 
     def start(self, request: QueryRequest, quorum: int, now: int) -> None:
-        """Begin an operation with its query round."""
+        """Start an operation by sending its query to the replicas."""
         operation = self.pending[request.transaction] = PendingOperation(request, quorum, now, now)
         operation.time = request.version[TIME]
         if (due := self._due(operation)) < self.due:
@@ -187,7 +208,7 @@ class Coordinator:
         self._send_round(operation)
 
     def on_reply(self, source: int, reply: Reply, now: int) -> OperationResult | None:
-        """Record a replica's reply; return the result if it completes the operation, else None."""
+        """Process a replica's reply. Return the result if the operation has ended, else None."""
         operation = self.pending.get(reply.transaction)
         if operation is None or source not in operation.request.replicas:
             return None
@@ -200,12 +221,12 @@ class Coordinator:
             self._count(operation, source, reply)
             if len(operation.held) < operation.quorum:
                 if reply.promise and self._should_insist(operation):
-                    self.due = now  # `retry` insists, unless this tick completes the quorum
+                    self.due = now  # `retry` will insist, unless this tick completes the quorum.
                 return None
             if operation.request.repairs and operation.is_declined:
                 return self._give_up_repair(operation, now)
             return self._decide(operation, now)
-        # Any other reply is a late one to an earlier round, unless it names a newer version.
+        # Any other reply belongs to an earlier round, unless it reports a newer version.
         is_newer = reply.asked > (goal.version if goal else asked)
         if is_newer and self._is_preemption(reply, asked) and not operation.writes:
             self._on_preempted(operation, reply, now)
@@ -219,10 +240,11 @@ class Coordinator:
         return reply.asked == declining(asked)
 
     def _give_up_repair(self, operation: PendingOperation, now: int) -> OperationResult | None:
-        """Answer by the replies to a declined repair, if that needs no write; else query again.
+        """Handle a declined repair: answer the client if no write is needed, or else query again.
 
-        Such replies are as good as those to a read.  Usually they show the copy that another repair
-        has just settled, so waiting for that repair takes no longer than the own one would have.
+        The replies to a declined repair are as good as replies to a read. They usually show the
+        copy that another repair has just written to a quorum. So waiting for that other repair
+        takes no longer than this repair would have.
         """
         request = operation.request = replace(operation.request, repairs=False)
         kind, newest = OPERATIONS[request.kind], operation.newest()
@@ -234,10 +256,12 @@ class Coordinator:
         return None
 
     def _on_preempted(self, operation: PendingOperation, reply: Reply, now: int) -> None:
-        """Query again; as a repair if a promise was in the way, since its writer may be gone.
+        """Query again, because a replica has stored or promised a newer version.
 
-        Say peers 1 and 2 promise a key to a delete at tick 40, whose coordinator then crashes.
-        They reject every older copy for good, so a read repair needs a newer version of its own.
+        If a promise blocked the write round, the new query is a repair, since the promised write
+        may never come. Suppose peers 1 and 2 promise a key to a delete at tick 40, and its
+        coordinator then crashes. They reject every older copy forever, so a read needs a newer
+        version to write the value back.
         """
         goal, copy = operation.goal, reply.copy
         is_promise_in_way = goal is not None and (copy is None or copy.version <= goal.version)
@@ -246,12 +270,14 @@ class Coordinator:
         self._restart(operation, reply.asked, now)
 
     def _count(self, operation: PendingOperation, source: int, reply: Reply) -> None:
-        """Count a reply towards the quorum, together with those of replicas that know each other.
+        """Count `reply` towards the quorum, and discard earlier replies that conflict with it.
 
-        A replica that has been replaced or has restarted may have taken its copy with it.  Say
-        peer 1 confirms a write at tick 40, restarts without its disk, and is handed the old copy by
-        peers 2 and 3.  If peer 2 confirms the write at tick 50, that makes two replies and one
-        copy.  But peer 2 names the new incarnation of peer 1, so the first reply is dropped.
+        Two replies count together only if each lists the other's sender as a replica, in the same
+        or an earlier incarnation. A replica that was replaced or restarted may have lost its copy.
+
+        Suppose peer 1 confirms a write at tick 40, restarts without its disk, and gets the old copy
+        from peers 2 and 3. If peer 2 confirms the write at tick 50, there are two replies but only
+        one copy. Peer 2 reports the new incarnation of peer 1, so the first reply is discarded.
         """
         replicas, replies = reply.replicas, operation.replies
         for peer in list(operation.held):
@@ -262,17 +288,18 @@ class Coordinator:
             if not know_each_other:
                 del operation.held[peer]
         operation.held[source], replies[source] = reply.copy, reply
-        if len(operation.request.replicas) < len(replicas):  # the group has grown meanwhile
+        if len(operation.request.replicas) < len(replicas):  # The group has grown meanwhile.
             self._raise_quorum(operation, len(replicas))
         if self._reads_may_miss and _shows_pending_write(operation, reply):
             meets_reads = self._config.replicas - self._config.read_quorum + 1
             operation.quorum = max(operation.quorum, min(meets_reads, len(replicas)))
 
     def _raise_quorum(self, operation: PendingOperation, replicas: int) -> None:
-        """Require the configured quorum, as far as there are `replicas`; a repair is a write.
+        """Raise the operation's quorum to the configured size, but not above `replicas`.
 
-        Say peer 1 is the only peer at tick 40, so that an operation begins with a quorum of one.
-        Once peers 2 and 3 have joined, a single reply could miss what these two have confirmed.
+        A repair needs the write quorum. Suppose peer 1 is the only peer at tick 40, so an operation
+        starts with a quorum of one. Once peers 2 and 3 have joined, a single reply could miss a
+        write that these two have confirmed.
         """
         may_write = operation.request.repairs or OPERATIONS[operation.request.kind].writes
         quorum = self._config.write_quorum if may_write else self._config.read_quorum
@@ -283,7 +310,10 @@ class Coordinator:
         self._raise_quorum(operation, len(operation.request.replicas))
 
     def _decide(self, operation: PendingOperation, now: int) -> OperationResult | None:
-        """Complete the operation or start its write round, now that a quorum has replied."""
+        """End the operation or move on to its next round, after a quorum has replied.
+
+        Returns the result if the operation has ended, else None.
+        """
         request, is_query = operation.request, operation.goal is None
         if operation.writes and not is_query:
             return self._end(operation, "success", request.value)
@@ -298,7 +328,7 @@ class Coordinator:
         needs_repair = is_query and (request.repairs or not operation.is_settled(newest))
         if needs_repair and newest:
             if self._needs_exclusive_repair(operation):
-                self.due = now  # `retry` repairs, unless another reply of this tick settles it
+                self.due = now  # `retry` will repair, unless this tick's replies make it needless.
             else:
                 self._repair(operation, newest, now)
             return None
@@ -307,14 +337,15 @@ class Coordinator:
         return self._end(operation, "failure", request.value)
 
     def _write_if_promised(self, operation: PendingOperation, copy: Copy, now: int) -> None:
-        """Send the client's write if a quorum has promised the key to it.
+        """Send the client's write if a quorum has promised to accept it. Otherwise query again.
 
-        Promises to a repair do not count: its version is too low to win after a partition.
+        Promises given to a repair do not count, because a repair's version is too low to win when
+        the sides of a partition meet again.
         """
         held, replies = operation.held, operation.replies
         without_promise = [peer for peer in held if not replies[peer].is_promise]
         if len(held) - len(without_promise) < operation.quorum or operation.request.repairs:
-            self.due = now  # `retry` asks again, unless another reply of this tick is enough
+            self.due = now  # `retry` will query again, unless this tick brings enough promises.
             return
         for peer in without_promise:
             del held[peer]
@@ -330,15 +361,15 @@ class Coordinator:
         return OperationResult(operation, outcome, value)
 
     def _needs_exclusive_repair(self, operation: PendingOperation) -> bool:
-        """Return whether a repair needs a version of its own, and so holds up other writers.
+        """Return whether a plain write-back cannot succeed, so that a repair is needed.
 
-        A promise is in the way of the old version: the one that makes a copy contested, or one of
-        a replica that lacks the copy.
+        A repair writes the value with a new version, and makes other writers wait. It is needed if
+        a promise rejects the old version: a copy is contested, or too few replicas would store it.
         """
         return bool(operation.contested) or operation.is_write_back_blocked
 
     def _repair(self, operation: PendingOperation, newest: Copy, now: int) -> None:
-        """Bring the `newest` copy to a quorum."""
+        """Start the next round that is needed to store the value of `newest` on a quorum."""
         request = operation.request
         if request.repairs:
             self._write(operation, Copy(request.version, newest.value), now)
@@ -348,7 +379,7 @@ class Coordinator:
             self._write(operation, newest, now)
 
     def _continue_query(self, operation: PendingOperation, now: int) -> None:
-        """Begin the next round of an operation that `_decide` has put off until the tick's end."""
+        """Start the round that `_decide` postponed until all replies of this tick had arrived."""
         request, newest = operation.request, operation.newest()
         kind = OPERATIONS[request.kind]
         if kind.writes and kind.allows(newest.value if newest else None, request.operands):
@@ -367,7 +398,11 @@ class Coordinator:
             yield OperationResult(operation, "timeout", operation.request.value)
 
     def retry(self, now: int, ring: Ring | None) -> None:
-        """Repair or insist where that was put off; repeat messages to silent replicas of `ring`."""
+        """Start the postponed rounds, and resend messages to replicas that have not replied.
+
+        If `ring` has other replicas for a key by now, the round is repeated with those. This method
+        also sends insisting queries (see `_insist`), and updates `due`.
+        """
         for operation in self.pending.values():
             if operation.goal is None and len(operation.held) >= operation.quorum:
                 self._continue_query(operation, now)
@@ -385,9 +420,10 @@ class Coordinator:
         self.due = min(map(self._due, self.pending.values()), default=NEVER)
 
     def _should_insist(self, operation: PendingOperation) -> bool:
-        """Return whether a query that lacks its quorum has a promise, and has heard of a rival.
+        """Return whether a writer's query competes with another writer, and should call `_insist`.
 
-        A query insists only once, or a writer that is cut off from its quorum would keep the key.
+        That is the case if a reply has reported a promise to another writer. A query insists only
+        once. Otherwise a writer that is cut off from its quorum would block the key.
         """
         request, replies = operation.request, operation.replies
         return (
@@ -398,12 +434,13 @@ class Coordinator:
         )
 
     def _insist(self, operation: PendingOperation, now: int) -> None:
-        """Ask all replicas again, also those that have replied, to bring their leases in step.
+        """Query all replicas again, even those that have replied, to end their leases together.
 
-        Say a fault makes peer 1 grant its lease to a delete at tick 40, and peer 2 to a repair at
-        tick 42.  Neither gets a quorum, so no write ends the leases.  They run out at ticks 44 and
-        46, and go to different writers again, for as long as clients keep coming.  An insisting
-        query ends all leases in the same tick, as a write would.
+        A lease reserves a key for one writer for a few ticks. Suppose a fault makes peer 1 grant
+        its lease to a delete at tick 40, and peer 2 to a repair at tick 42. Neither gets a quorum,
+        so no write ends the leases. They expire at ticks 44 and 46, and go to different writers
+        again, for as long as clients keep coming. An insisting query ends all leases in the same
+        tick, as a write would.
         """
         request = operation.request = replace(operation.request, insists=True)
         operation.last_sent = now
@@ -422,7 +459,7 @@ class Coordinator:
         return resend if resend < end else end
 
     def _restart(self, operation: PendingOperation, known: Version, now: int) -> None:
-        """Restart the query round with a version that it has not used, and newer than `known`."""
+        """Restart the query round with a fresh version that is newer than `known`."""
         version = self._next_version(operation, known, now)
         operation.request = replace(operation.request, version=version, insists=False)
         operation.last_sent, operation.goal, operation.held = now, None, {}
@@ -437,7 +474,8 @@ class Coordinator:
         request = operation.request
         if not request.repairs:
             time = self._restart_time(operation, max(known, request.version), now)
-            # The clock must stay ahead of this version, which a repair in between would hide.
+            # Advance the operation's clock to this version. A later repair overwrites
+            # `request.version`, and the query after that must still get a newer one.
             operation.time = time - (now - operation.started)
             return time, request.transaction, self._peer
         if is_repair_version(request.version):
@@ -446,18 +484,21 @@ class Coordinator:
         return make_repair_version(known, now, repairer)
 
     def _restart_time(self, operation: PendingOperation, known: Version, now: int) -> int:
-        """Keep up with the clock, or each operation that has begun meanwhile would outbid it."""
+        """Return the time for the version of a repeated query, which is later than `known`.
+
+        It keeps up with the clock. Otherwise every operation started since would preempt the query.
+        """
         return max(known[TIME] + 1, operation.time + now - operation.started)
 
     def _write(self, operation: PendingOperation, goal: Copy, now: int) -> None:
-        """Begin the write round."""
+        """Start the write round, which sends `proposal` to the replicas."""
         operation.last_sent, operation.goal = now, goal
         held, operation.held, operation.voters = operation.held, {}, {}
-        if goal.version == operation.request.version:  # a new copy rests on the promises
+        if goal.version == operation.request.version:  # A new copy relies on the promises.
             for peer, reply in operation.replies.items():
                 if peer in held:
                     operation.voters[peer] = reply.replicas[peer]
-        else:  # a replica that has reported this copy has confirmed it
+        else:  # In a write-back, a replica that has reported this copy has already confirmed it.
             operation.held = {peer: copy for peer, copy in held.items() if copy == goal}
         self._send_round(operation)
 
@@ -474,22 +515,22 @@ class Coordinator:
 
 
 def _shows_pending_write(operation: PendingOperation, reply: Reply) -> bool:
-    """Return whether a write is announced, or has reached only some of the replicas."""
+    """Return whether a write is in progress: it is promised, or only some replicas have it."""
     return reply.is_superseded or len({*operation.held.values()}) > 1
 
 
 def _is_current(peer: int, own: Incarnations, other: Incarnations) -> bool:
     """Return whether `peer` is still a replica, and has not restarted since its reply.
 
-    own: the replicas as that reply names them; other: as the reply of another replica does.
+    `own` is the replica set in the reply of `peer`, and `other` is the set in another reply.
     """
     return peer in other and other[peer] <= own[peer]
 
 
 def effective_quorum(quorum: int, max_members: int) -> int:
-    """Return `quorum`, capped at the size of the group.
+    """Return `quorum`, capped at the group size `max_members`.
 
-    That size must not shrink when members are removed: an isolated peer cannot tell a crash from a
-    partition, and with a smaller quorum both sides would accept writes.
+    That size must not shrink when members are removed. An isolated peer cannot distinguish a crash
+    from a partition, and with a smaller quorum both sides would accept writes.
     """
     return min(quorum, max_members or 1)

@@ -1,11 +1,11 @@
-"""Decommission: a peer that leaves passes its copies on first, and says goodbye last.
+"""Graceful leaving: a peer passes its copies on before it says goodbye.
 
-Once it is off the member lists nobody waits for its hand-over.  So, while it is still on them, it
-stops serving and sends each copy to the replica set that the key has without the peers that leave.
-Even without copies it waits for the reply of one peer that stays.
+Once a peer is off the member lists, no new replica waits for its hand-over. So it stops serving
+while it is still listed, and sends each copy to the replicas that the key will have after all
+leaving peers are gone. Even a peer without copies waits for a reply from one peer that stays.
 
-Say peers 1, 2 and 3 hold a key and all leave at tick 40.  If each sent its copy to the replica set
-without itself alone, or counted the confirmation of another leaver, the key could leave with them.
+Suppose peers 1, 2 and 3 hold a key and all leave at tick 40. The key could be lost if each peer
+excluded only itself from the replica set, or counted the confirmation of another leaving peer.
 """
 
 from collections import defaultdict
@@ -17,10 +17,10 @@ from ringscope.protocol.store.messages import Copy, LeaveReply, LeaveTransfer, S
 
 
 class Decommission:
-    """The copies that a leaving peer has yet to pass on; they do not change any more.
+    """Sends the copies of a leaving peer to the peers that stay, until they are confirmed.
 
-    deadline: from this tick on one receiver of each copy is enough, instead of all.
-    is_done: the peer may say goodbye.
+    The copies no longer change. Before the tick `deadline`, every new replica must confirm a copy.
+    From then on, one is enough. `is_done` becomes true when the peer may say goodbye.
     """
 
     def __init__(
@@ -28,27 +28,27 @@ class Decommission:
     ) -> None:
         self.is_done = not copies and not knows_group
         self._knows_group = knows_group
-        #: Whether a peer that stays has replied, and so knows the group.
+        #: Whether a peer that stays has replied.
         self._has_successor = False
         self._copies = dict(copies)
         self._since = self._send_at = now
         self._deadline = deadline
         #: This peer, then the others that have replied that they leave.
         self._leaving = [peer]
-        #: By key: the peers that have stored its copy.
+        #: For each key, the peers that have confirmed its copy.
         self._stored: dict[str, list[int]] = {key: [] for key in copies}
 
     def state_for_hash(self) -> object:
-        """Return the state that `state_hash` covers."""
+        """Return the data that represents this object in the hash of a run's state."""
         return vars(self)
 
     @property
     def heirs(self) -> int:
-        """The fewest peers that have stored one of its copies."""
+        """The smallest number of peers that have confirmed any copy, or `NEVER` without copies."""
         return min(map(len, self._stored.values()), default=NEVER)
 
     def on_reply(self, now: int, source: int, reply: LeaveReply) -> None:
-        """Record which copies `source` has stored, or that it leaves, too."""
+        """Record which copies `source` has stored, or that `source` is leaving too."""
         if reply.since != self._since:
             return
         for key in reply.keys:
@@ -61,7 +61,10 @@ class Decommission:
             self._send_at = now
 
     def run_due(self, now: int, ring: Ring, send: SendMessage) -> int:
-        """Send the copies that are not confirmed yet; return the tick to do so again."""
+        """Send the unconfirmed copies if that is due, and update `is_done`.
+
+        Returns the tick of the next attempt, or `NEVER` when done.
+        """
         if self.is_done:
             return NEVER
         # A peer that was removed may come back, but without its copies and no longer leaving.
@@ -80,7 +83,7 @@ class Decommission:
             missing = {peer: [] for replicas in staying.sets[:1] for peer in replicas}
         self.is_done = not missing
         if missing and now >= self._send_at:
-            # Ask the other leavers again: one may have left and joined without being removed.
+            # Contact the other leaving peers again. One may have left and rejoined unnoticed.
             missing |= {peer: [] for peer in self._leaving[1:]}
             self._send_at = now + RESEND_TICKS
             group = ring.members if self._knows_group else ()

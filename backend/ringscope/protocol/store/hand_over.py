@@ -1,41 +1,42 @@
-"""Hand-over: the one rule for when a replica may answer.
+"""Hand-over, which decides when a new replica may start to answer requests.
 
-A peer serves a range of the ring only after **every member that may have served it** has handed it
-over: has agreed on the new replica set, and has sent its copies and its promises to writers.
-Joins, leaves, crashes and restarts are all the same to this rule, in any number.
+A new replica that answered at once could miss the latest write. So a peer *serves* a range of the
+ring only after **every member that may have served it** has handed it over. To hand over a range is
+to agree on its new replica set, and to send all copies and promises in it. This one rule covers any
+number of joins, leaves, crashes and restarts.
 
-So a key never has more serving replicas than a replica set has members, and each began with all
-that the others knew.  Any two quorums then meet, also if one is of an old replica set and one of a
-new.  Replicas that stay go on serving meanwhile.  It is the reconfiguration of RAMBO (Lynch and
-Shvartsman), but waits for all old replicas that are still listed instead of a quorum of them: a
-key then survives with its last holder.
+As a result, a key never has more serving replicas than a replica set has members, and each of them
+started with everything that the others had stored. So any two quorums overlap, even those of an old
+and a new replica set. Replicas that stay continue to serve meanwhile. This is the reconfiguration
+of RAMBO (Lynch and Shvartsman), except that it waits for all old replicas that are still listed,
+not just for a quorum. A key therefore survives as long as one holder does.
 
-Who may have served a range?  A peer that serves it knows, since each later one had to ask it.  If
-none is left, every member is asked.  That proves something only if the member list has all peers
-that serve.  So a peer that starts late first has to *know the group*.  It does once a *sponsor*
-has replied, a peer that knows the group itself.  If there is none, `recovery` decides.
+A peer that serves a range can name all others that may serve it, because each later one needed its
+hand-over. If no such peer is left, the new replica sends its request to every member. That is safe
+only if its member list includes all serving peers. We then say that it *knows the group*. A peer
+that starts late knows the group once it has a reply from a *sponsor*, which is a peer that knows
+the group itself. If there is no sponsor, `recovery` decides.
 
-A listed peer is alive, but the link to it may be cut.  So requests that stay unanswered also go by
-way of other members.
+The link to a listed peer may be cut, so unanswered requests are also relayed by other members.
 
 The `State` of a peer changes like this:
 
     from         to           when
     SEEKING      TAKING_OVER  a sponsor has replied
-    SEEKING      RECOVERING   all members have replied without that
-    RECOVERING   TAKING_OVER  `recovery` allows it, or a member has come to know the group
+    SEEKING      RECOVERING   all members have replied, and none is a sponsor
+    RECOVERING   TAKING_OVER  `recovery` allows it, or a member has become a sponsor
     RECOVERING   SEEKING      a new round begins
     TAKING_OVER  SERVING      the last pending range is handed over
     SERVING      TAKING_OVER  its ring gives it a new range
-    any          SEEKING      it hears of a later term
+    any          SEEKING      it receives a later term (see `recovery`)
 
 Invariants:
 
-- A peer serves what its ring gives it, less `pending`.  After the founding, only `_take_over`
-  begins to serve a range, and only when the peer knows the group.
-- A peer hands a range over only if its ring agrees with the requester's on the replica set.
-- Replies count only within one *round*.  A new one begins whenever copies may have moved since.
-- A peer that knows the group does so in the latest term that it has heard of.
+- A peer serves its ranges of the ring, except `pending`. After the store is founded, only
+  `_take_over` starts to serve a range, and only if the peer knows the group.
+- A peer hands over a range only if its ring and the requester's agree on the replica set.
+- Replies count only within one *round*. A new round begins whenever copies may have moved.
+- A peer that knows the group does so in the latest term that it has received.
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -57,30 +58,32 @@ from ringscope.protocol.store.messages import (
 )
 from ringscope.protocol.store.recovery import OutageRecovery, OutageWait
 
-#: Members that relay a request each time that it is repeated.
+#: The number of members that are asked to relay a request each time it is repeated.
 RELAYS = 4
-#: With more members than this, not each of them asks all others in a wait that looks lasting.
+#: In a larger group, only the first member contacts all others during a long outage.
 MANY_MEMBERS = 20
 
 
 class State(Enum):
-    """How far a peer is from serving all its ranges."""
+    """A peer's progress towards serving all its ranges of the ring."""
 
-    #: It does not know the group, serves nothing, and waits for replies.
+    #: The peer does not know the group. It serves nothing, and waits for replies.
     SEEKING = auto()
-    #: All members that it has to ask have replied, and it still does not know the group.
+    #: All contacted members have replied, but the peer still does not know the group.
     RECOVERING = auto()
-    #: It knows the group, and serves the ranges that are not pending.
+    #: The peer knows the group, and serves the ranges that are not pending.
     TAKING_OVER = auto()
-    #: It serves all its ranges.
+    #: The peer serves all its ranges.
     SERVING = auto()
 
 
 class HandOver:
-    """The ranges that one peer serves, and those that it still has to be handed.
+    """Tracks which ranges of the ring one peer serves, and requests the others from old replicas.
 
-    incarnation: tick in which the peer started; 0 if the store was not in use then.
-    emit: reports for whom the peer waits.
+    Args:
+        incarnation: The tick in which the peer started, or 0 if the store was not in use yet.
+        recovery: Decides when the peer may serve again after an outage.
+        emit: Called with an event when the set of peers that it waits for changes.
     """
 
     def __init__(
@@ -90,58 +93,59 @@ class HandOver:
         self.ring: Ring | None = None
         #: Ranges that `ring` gives to this peer, but that it does not serve yet.
         self.pending = NOWHERE
-        #: Whether its member list descends from that of the group which serves in this term.
+        #: Whether its member list derives from that of the group that serves in this term.
         self.knows_group = False
-        #: By newly listed member that may be in an earlier term: when to tell it the term again.
+        #: Newly listed members that may be in an earlier term, with the tick of the next notice.
         self.uninformed: dict[int, int] = {}
         self.recovery = recovery
-        #: The missing peers, and those without their disks, that it has reported last.
+        #: The awaited peers and the peers without disks, as of the last `WaitChanged` event.
         self._reported: tuple[Sequence[int], Sequence[int]] = (), ()
         self._peer, self._emit = peer, emit
         #: The tick of the last change of its ring or term.
         self._changed_at = 0
-        #: While it is recovering: when to ask again whether a neighbour knows the group by now.
+        #: While recovering, the tick of the next check whether a neighbour knows the group.
         self._poll_at = NEVER
-        #: By peer: its latest incarnation that is known here, if not 0.
+        #: The latest known incarnation of each peer. The default is 0.
         self._incarnations = {peer: incarnation}
         self._replica_sets: dict[ReplicaSet, Incarnations] = {}
-        #: By member: ranges of this peer that it may still serve, though `ring` says otherwise.
+        #: For each member, the ranges of this peer that it may still serve by an outdated ring.
         self._displaced: dict[int, Ranges] = {}
         self._begin_round(0)
 
     def _begin_round(self, now: int) -> None:
-        """Forget all replies: copies may have moved from a silent peer to one that has replied.
+        """Discard all replies, since copies may have moved to a peer that has already replied.
 
-        Say peer 1 replies at tick 50 without the key, and peer 2 passes the key on to peer 1 and
-        leaves at tick 52.  By the old reply, nobody would have the key.
+        Suppose peer 1 replies at tick 50 without the key. Peer 2 then passes the key to peer 1, and
+        leaves at tick 52. According to the old reply, no peer would have the key.
         """
-        #: The tick in which the round began; replies repeat it.
+        #: The tick in which the round began. Replies echo it.
         self._round = now
-        #: By peer: the ranges that it has handed over, and the tick of the last request to it.
+        #: For each peer, the ranges that it has handed over, and the tick of the last request to
+        #: it.
         self._received: dict[int, Ranges] = {}
         self._asked: dict[int, int] = {}
-        #: By peer: the tick of the first request since its last reply.
+        #: For each peer, the tick of the oldest request that it has not answered.
         self._silent_since: dict[int, int] = {}
         #: Ranges for which a peer that serves them has named all peers that may serve them.
         self._vouched = NOWHERE
         #: Peers that have replied, but list members that this one does not.
         self._know_more: set[int] = set()
-        #: By peer: the ranges that it has yet to hand over.  None after any news, until `_ask`.
+        #: The ranges that each peer has yet to hand over. None means that `_ask` must recompute it.
         self._awaited: dict[int, Ranges] | None = None
-        #: Whether it leaves it to the first member to ask all others; see `_should_defer`.
+        #: Whether this peer lets the first member contact all others. See `_should_defer`.
         self._defers = False
         self.recovery.begin_round()
 
     @property
     def state(self) -> State:
-        """Where the peer stands; the module's docstring has the transitions."""
+        """The peer's progress towards serving all its ranges."""
         if self.knows_group:
             return State.TAKING_OVER if self.pending else State.SERVING
         have_all_replied = self._awaited is not None and not self._awaited
         return State.RECOVERING if have_all_replied else State.SEEKING
 
     def state_for_hash(self) -> object:
-        """Return the state that `state_hash` covers."""
+        """Return the data that represents this object in the hash of a run's state."""
         waits = self._changed_at, self._silent_since, self._reported, self._poll_at, self._defers
         return self._hashed(self.recovery), waits, self.uninformed
 
@@ -153,7 +157,10 @@ class HandOver:
     # --- serving ----------------------------------------------------------------------------
 
     def replica_set(self, key: str) -> Incarnations:
-        """Return the replicas of `key` with their incarnations; none unless this peer serves it."""
+        """Return the replicas of `key` with their incarnations, if this peer serves the key.
+
+        Otherwise the result is empty.
+        """
         if self.ring is None or (self.pending.bounds and key_position(key) in self.pending):
             return {}
         replicas = self.ring.replicas(key)
@@ -164,21 +171,23 @@ class HandOver:
         return found
 
     def _incarnation(self, peer: int) -> int:
-        """Return the number under which `peer` replies to coordinators, as far as is known here.
+        """Return the latest known incarnation of `peer`: its start tick, or the term if later.
 
-        A new term counts as a restart of all peers.  Say peer 1 is paused while peers 2 and 3 begin
-        term 70 without it.  Then it replies as incarnation 0, peer 2 expects 70 of it, and no
-        coordinator counts the two replies together (`Coordinator._count`).
+        A new term counts as a restart of all peers. Suppose peer 1 is paused while peers 2 and 3
+        begin term 70 without it. Peer 1 then replies as incarnation 0, but peer 2 lists it as
+        incarnation 70. So `Coordinator._count` never counts their replies together.
         """
         started, term = self._incarnations.get(peer, 0), self.recovery.term
-        return started if started > term else term  # faster than max()
+        return started if started > term else term  # This is faster than max().
 
     def keeps_promises(self, voters: Incarnations) -> bool:
-        """Return whether a write may be stored that rests on the promises of `voters`.
+        """Return whether this peer may store a write that relies on the promises of `voters`.
 
-        It may if this peer is a voter, or if no voter has been removed or has restarted.  Say peers
-        1 and 2 promise a key to a create at tick 40, and peer 2 then loses its disk.  Peers 2 and 3
-        could promise the key to a second create, so peer 3 must not confirm the first one any more.
+        It may if it is one of the voters, or if no voter has been removed or has restarted.
+
+        Suppose peers 1 and 2 promise a key to a create at tick 40, and peer 2 then loses its disk.
+        Peers 2 and 3 could promise the key to a second create, so peer 3 must no longer confirm the
+        first one.
         """
         has_promised = voters.get(self._peer) == self._incarnation(self._peer)
         if has_promised:
@@ -187,22 +196,28 @@ class HandOver:
         return all(peer in listed and self._incarnation(peer) <= voters[peer] for peer in voters)
 
     def awaited(self, key: str) -> list[int]:
-        """Return the peers that have yet to hand `key` over."""
+        """Return the peers that have yet to hand over the range with `key` to this peer."""
         position = key_position(key)
         return sorted(peer for peer, ranges in (self._awaited or {}).items() if position in ranges)
 
     def missing(self) -> list[int]:
-        """Return the peers that it waits for because they may have served without it."""
+        """Return the absent peers that keep this peer from serving after an outage.
+
+        They may have served while this peer was down, and so may have newer copies.
+        """
         return list(self.outage_wait().missing)
 
     def outage_wait(self) -> OutageWait:
-        """Return for whom it waits because they may have served without it, and how long."""
+        """Return which absent peers this peer waits for after an outage, and until when.
+
+        The result is empty unless the state is `RECOVERING`.
+        """
         if self.ring is None or self.state is not State.RECOVERING:
             return OutageWait()
         return self.recovery.wait(self.ring, self._changed_at)
 
     def view(self, now: int) -> GroupView:
-        """Return what it has on its disk about the group if it stops now."""
+        """Update and return the view of the group that this peer has on disk if it stops now."""
         self._note_ring(now)
         return self.recovery.view()
 
@@ -213,19 +228,23 @@ class HandOver:
     # --- changes of the group ---------------------------------------------------------------
 
     def found(self, ring: Ring, founding: Ring) -> None:
-        """Serve the empty store wherever this peer's `ring` agrees with the `founding` one."""
+        """Start serving the empty store, as one of the peers that found it.
+
+        Ranges in which this peer's `ring` differs from the `founding` ring still need a hand-over.
+        """
         self.ring, self.knows_group, self._awaited = ring, True, None
         self.pending = ring.differences(founding, self._peer)
 
     def inherit_group(self, members: Iterable[int]) -> bool:
-        """Return whether to take the copies of a leaver that lists these `members`.
+        """Return whether to accept the copies of a leaving peer whose member list is `members`.
 
-        The leaver's word admits nobody: the group may have gone on without the leaver.
+        This is always true, except under rules 8 and earlier. The list does not admit this peer to
+        the group, because the group may have continued without the leaving peer.
         """
         return True
 
     def set_ring(self, now: int, ring: Ring) -> None:
-        """Stop serving the ranges that `ring` takes away; those that it adds become pending."""
+        """Switch to `ring`. Lost ranges are no longer served, and new ranges become `pending`."""
         self._note_ring(now)
         old, self.ring, self._changed_at, me = self.ring, ring, now, self._peer
         owned, served = ring.ranges(me), old.ranges(me) - self.pending if old else NOWHERE
@@ -235,8 +254,8 @@ class HandOver:
         self.recovery.note_new_members()
         self._poll_at = NEVER
         if old and self.knows_group and self.recovery.term:
-            # When the group lists a peer again that it went on without, nobody gains a range.  So
-            # no request of a hand-over would tell that peer the term.
+            # If the group continued without a peer and then lists it again, no member gains a
+            # range. So no hand-over request would carry the term to that peer.
             told = old.listed - self.uninformed.keys()
             self.uninformed = dict.fromkeys(sorted(ring.listed - told), now)
         self.pending = owned - served
@@ -254,30 +273,31 @@ class HandOver:
         }
 
     def _is_too_small(self, ring: Ring) -> bool:
-        """Return whether this peer can answer no client by `ring`, while other peers may.
+        """Return whether `ring` has too few members for a quorum.
 
-        Say peer 3 is cut off, removes all others, and so takes over the whole ring from nobody.
-        When it lists them again, it has to be handed all its ranges.
+        Other peers may be serving meanwhile. Suppose peer 3 is cut off, removes all others, and so
+        takes over the whole ring without any hand-over. When it lists the others again, all its
+        ranges must be handed over to it.
         """
         return len(ring.members) < self.recovery.roster.smallest_group
 
     def _relied_on(self, old: Ring | None) -> Iterable[int]:
-        """Return the peers whose removal makes the replies of this round void."""
+        """Return the peers whose removal invalidates the replies of this round."""
         return old.members if old and not self.knows_group else self._awaited or ()
 
     def _displace(self, ring: Ring, holders: Iterable[tuple[int, Ranges]]) -> None:
-        """Record the ranges that `holders` may still serve, though `ring` takes them away.
+        """Record the ranges that `holders` may still serve, although `ring` takes them away.
 
-        Say peer 4 joins at tick 40, and the replicas 1, 2, 3 of a key become 4, 1, 2.  Peer 3 may
-        hear of that only at tick 45, and until then confirms writes together with peer 1.  So
-        peer 4 has to ask peer 3, too, though peer 3 is no replica by its ring.
+        Suppose peer 4 joins at tick 40, and the replicas of a key change from 1, 2, 3 to 4, 1, 2.
+        Peer 3 may list peer 4 only at tick 45, and until then confirms writes together with peer 1.
+        So peer 4 also needs a hand-over from peer 3, which is not a replica on the new ring.
         """
         for peer, ranges in holders:
             if ranges and peer != self._peer and (lost := ranges - ring.ranges(peer)):
                 self._displaced[peer] = self._displaced.get(peer, NOWHERE) | lost
 
     def _holders(self, ring: Ring, ranges: Ranges) -> dict[int, Ranges]:
-        """Return the other members that may serve some of these own `ranges`, and which."""
+        """Map each other member that may serve a part of this peer's `ranges` to that part."""
         holders: dict[int, Ranges] = {}
         for peer, held in (*ring.shared_ranges(self._peer).items(), *self._displaced.items()):
             if some := held & ranges:
@@ -285,10 +305,10 @@ class HandOver:
         return holders
 
     def _meet(self, now: int, peer: int, incarnation: int) -> None:
-        """Record the incarnation of the sender of a message.
+        """Record the incarnation of a message's sender, and begin a new round if it has restarted.
 
-        A peer that replied at tick 50 and restarted at 52 no longer stands by that reply: it may
-        have lost its disk, and has lost the member list on which the two had agreed.
+        If a peer replied at tick 50 and restarted at tick 52, its reply is no longer valid. It has
+        lost the member list on which both peers agreed, and perhaps its disk.
         """
         if incarnation > self._incarnations.get(peer, 0):
             self._incarnations[peer] = incarnation
@@ -301,14 +321,14 @@ class HandOver:
     # --- terms ------------------------------------------------------------------------------
 
     def on_term(self, now: int, source: int, notice: TermNotice) -> TermNotice | None:
-        """Learn the term of `source`; return the reply, if it wants one."""
+        """Adopt the term in `notice` if it is later. Return a reply if `source` requested one."""
         self._adopt_term(now, notice.term)
         if notice.term == self.recovery.term:
             self.uninformed.pop(source, None)
         return TermNotice(self.recovery.term) if notice.wants_reply else None
 
     def _adopt_term(self, now: int, term: int) -> None:
-        """Enter `term` if it is a later one, and serve nothing until it is handed over again."""
+        """Switch to `term` if it is later, and stop serving until all ranges are handed over."""
         if term <= self.recovery.term:
             return
         self._note_ring(now)
@@ -318,7 +338,7 @@ class HandOver:
         self._begin_round(now)
 
     def _announce_term(self, now: int, send: SendMessage) -> int:
-        """Tell the term to the `uninformed`; return when to repeat that."""
+        """Send the due term notices to `uninformed` members. Return the tick of the next notice."""
         for peer, due in self.uninformed.items():
             if now >= due:
                 self.uninformed[peer] = now + RESEND_TICKS
@@ -330,10 +350,15 @@ class HandOver:
     def on_request(
         self, now: int, source: int, request: HandOverRequest
     ) -> HandOverReply | TermNotice | None:
-        """Return the reply, still without copies and promises; None: the rings do not agree yet.
+        """Answer a new replica's request to hand over some ranges.
 
-        Say peer 3 still lists itself as a replica of a key that the newcomer 4 asks for at tick 42.
-        If it replied, it could confirm a write at tick 43 that its reply lacks.
+        Only ranges on which both rings agree are handed over. Suppose the newcomer 4 requests a key
+        at tick 42, while peer 3 still lists itself as its replica. If peer 3 replied, it could
+        confirm a write at tick 43 that is missing from its reply.
+
+        Returns:
+            A `HandOverReply`, to which the caller must add the copies and promises. A `TermNotice`
+            if the requester is in an earlier term. None if there is nothing to hand over yet.
         """
         self._meet(now, source, request.incarnation)
         self._adopt_term(now, request.term)
@@ -344,7 +369,7 @@ class HandOver:
             return None
         ranges = request.ranges - their_ring.differences(ring, source)
         for peer, held in self._displaced.items():
-            if peer not in their_ring.listed:  # the requester could not ask this displaced peer
+            if peer not in their_ring.listed:  # The requester could not contact that peer.
                 ranges -= held
         if not ranges:
             return None
@@ -365,10 +390,10 @@ class HandOver:
     # --- taking over ------------------------------------------------------------------------
 
     def on_reply(self, now: int, source: int, reply: HandOverReply) -> bool:
-        """Record a reply; return whether it counts, and so its copies have to be stored.
+        """Record a hand-over reply. Return whether it is valid, so that its copies must be stored.
 
-        A reply that names a displaced peer unknown here does not count: that peer may have the
-        newest copy, and cannot be asked before it is listed.
+        A reply is invalid if it belongs to an earlier round, or if it names a former replica that
+        this peer does not list. That replica may have the newest copy, but cannot be contacted.
         """
         self._meet(now, source, reply.incarnation)
         ring = self.ring
@@ -392,20 +417,23 @@ class HandOver:
         return True
 
     def _hear(self, source: int, reply: HandOverReply) -> None:
-        """Record what a reply says about the group, and join the group if that is enough."""
+        """Record the sender's view of the group. If the sender is a sponsor, admit this peer."""
         if not self.knows_group:
             assert not isinstance(reply.saved, SavedMembers)
             self.recovery.hear(source, reply.saved)
             self.knows_group = reply.is_of_sponsor
 
     def run_due(self, now: int, send: SendMessage) -> int:
-        """Serve what has been handed over and ask for the rest; return when to go on."""
+        """Start serving the ranges that have been handed over, and request the remaining ones.
+
+        Returns the tick in which this method must be called again.
+        """
         ring, due = self.ring, self._announce_term(now, send)
         if ring is None or not self.pending:
             return due
         if not self.recovery.roster.is_founded:
             return now + 1
-        if self._defers and not self._should_defer(ring):  # the roster has changed
+        if self._defers and not self._should_defer(ring):  # The roster has changed.
             self._awaited = None
         due = min(due, self._ask(now, ring, send))
         if self.state is State.RECOVERING:
@@ -415,7 +443,10 @@ class HandOver:
         return due
 
     def _recover(self, now: int, ring: Ring, send: SendMessage) -> int:
-        """Go on if `recovery` allows it, else report the wait; return when to look again."""
+        """Resume serving after an outage if `recovery` allows it, or else keep waiting.
+
+        Returns the tick of the next check.
+        """
         recovery = self.recovery
         if not self._defers:
             recovery.note_all_replied()
@@ -433,7 +464,7 @@ class HandOver:
         return min(self._poll_at, reports_at) if reports_at > now else self._poll_at
 
     def _poll(self, now: int, ring: Ring, send: SendMessage) -> None:
-        """Ask some members again, at growing intervals: one may know the group by now."""
+        """Repeat the request to a few members at growing intervals, in case one can admit us."""
         if now >= self._poll_at:
             request = self._request(self.pending, ring, is_poll=self._defers)
             neighbours = ring.shared_ranges(self._peer) or self._received
@@ -444,16 +475,16 @@ class HandOver:
         self._poll_at = now + max(RESEND_TICKS, now - self._changed_at)
 
     def _should_defer(self, ring: Ring) -> bool:
-        """Return whether to ask only the first member instead of all, as long as that one waits.
+        """Return whether to contact only the first member, instead of all, during a long outage.
 
-        If 180 of 300 peers are back, 32,000 requests would show 180 times that too many are
-        missing.  The first member does ask all, and admits the others if it finds a way to go on.
+        If 180 of 300 peers are back, it would take 32,000 requests for each to find that too many
+        are missing. Instead only the first member contacts all, and admits the others if it can.
         """
         is_follower = len(ring.members) > MANY_MEMBERS and self._peer != ring.first
         return is_follower and not self.knows_group and self.recovery.looks_lasting(ring)
 
     def _report_silence(self, now: int) -> None:
-        """Report the end of a wait, or the peers whose hand-over is long overdue."""
+        """Emit `WaitChanged` if the wait has ended, or if some hand-overs are long overdue."""
         since = now - 2 * self.recovery.patience
         if not self.pending:
             self._report(now, [], "hand-over")
@@ -472,7 +503,7 @@ class HandOver:
         return HandOverRequest(self._round, incarnation, ranges, ring, self.recovery.term, is_poll)
 
     def _ask(self, now: int, ring: Ring, send: SendMessage) -> int:
-        """Take over what it can and send the requests that are due; return when the next are."""
+        """Take over the completed ranges, and send the due requests. Return when more are due."""
         if self._awaited is None:
             self._awaited = self._take_over(ring)
             since = self._silent_since
@@ -488,7 +519,10 @@ class HandOver:
         return min((asked[peer] + RESEND_TICKS for peer in self._awaited), default=NEVER)
 
     def _relays(self, now: int, ring: Ring, peer: int) -> list[int]:
-        """Return the members that are to relay this request to `peer`; they all take turns."""
+        """Return the members that should relay a repeated request to `peer`.
+
+        The first request is not relayed. Each repetition uses the next `RELAYS` members.
+        """
         late = now - self._silent_since.setdefault(peer, now) - RESEND_TICKS
         if late < 0:
             return []
@@ -498,11 +532,11 @@ class HandOver:
         return [one for one in dict.fromkeys(some) if one not in (peer, self._peer)]
 
     def _take_over(self, ring: Ring) -> dict[int, Ranges]:
-        """Serve the pending ranges that are handed over; return by peer those still awaited.
+        """Start serving the fully handed-over ranges. Return the ranges that each peer still owes.
 
-        Usually the other replicas of a range name all its holders.  But say peers 5, 6 and 7 join
-        at tick 40 and become all replicas of a key of peers 1, 2 and 3.  From each other they would
-        learn that the key is missing, so they ask every member.
+        Usually the other replicas of a range can name all its holders. But suppose peers 5, 6 and 7
+        join at tick 40, and replace peers 1, 2 and 3 as the replicas of a key. None of the new
+        replicas has the key, so they must send their requests to every member.
         """
         awaited: dict[int, Ranges] = {}
         waiting, self._defers = NOWHERE, False
@@ -510,13 +544,13 @@ class HandOver:
             if missing := ranges - self._received.get(peer, NOWHERE):
                 awaited[peer] = missing
                 waiting |= missing
-        # No replica serves these ranges, so any member may have been the last one to.
-        # A peer that is not admitted yet takes nobody's word for that.
+        # No replica serves these ranges, so any member may have been the last to serve them. A peer
+        # that is not admitted yet treats all its pending ranges in this way.
         if orphaned := self.pending - (self._vouched if self.knows_group else NOWHERE) - waiting:
             self._defers = self._should_defer(ring)
             members = [ring.first] if self._defers else ring.members
-            # Replies of all members prove nothing while this list lacks some; until it has caught
-            # up, ask only the peers that list more.
+            # Replies from all members prove nothing while this peer's list is incomplete. Until it
+            # has caught up, contact only the peers that list more members.
             for peer in sorted(self._know_more & ring.listed) or members:
                 received = NOWHERE if peer in self._know_more else self._received.get(peer, NOWHERE)
                 if peer != self._peer and (missing := orphaned - received):
@@ -530,5 +564,5 @@ class HandOver:
         return awaited
 
     def _is_last_group(self, ring: Ring) -> bool:
-        """Return whether the members, which have all replied, may serve in the present term."""
+        """Return whether the members, which have all replied, may serve in the current term."""
         return not self.recovery.wait(ring, self._changed_at).missing

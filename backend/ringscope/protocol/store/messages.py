@@ -1,7 +1,8 @@
-"""Messages between key-value nodes: client operations in two rounds, stabilisation, hand-over.
+"""The messages between the peers of the store, and the values that they carry.
 
-They are frozen values.  `keys` and `transaction` are those of `emulnet.message.Message`.  Fields
-that rules 6 lack have defaults, which `state_hash` omits.
+Messages are immutable. Their `kind`, `keys` and `transaction` implement `emulnet.message.Message`.
+Fields that were added after rules 6 have defaults, which are left out of the state hash so that the
+hashes of stored runs stay the same.
 """
 
 from collections.abc import Callable, Mapping
@@ -14,35 +15,35 @@ from ringscope.emulnet.message import Envelope
 from ringscope.protocol.ranges import Ranges
 from ringscope.protocol.ring import Ring, listed_peers
 
-#: (time, transaction, coordinator), which orders all writes of a key: the greatest is the newest.
-#: The time is that of the coordinator's clock, or later if it has seen a later one.
-#: A repair has its own number in place of the coordinator; see `make_repair_version`.
+#: A tuple (time, transaction, author) that orders all writes of a key. The greatest is the newest.
+#: The time comes from the coordinator's clock, unless the coordinator has seen a later time. The
+#: author is the coordinator, or the number of a repair (see `make_repair_version`).
 Version: TypeAlias = tuple[int, int, int]
-#: Places in a `Version`; a named tuple would be several times slower to make.
+#: The indexes of a `Version`. A named tuple would be several times slower to create.
 TIME: Final = 0
 TRANSACTION: Final = 1
 AUTHOR: Final = 2
-#: The numbers of repairs that each tick has.  All of them are greater than those of peers.
+#: How many repair numbers are reserved for each tick. They are all greater than any peer number.
 REPAIRS_PER_TICK: Final = 1 << 28
-#: Transactions count from 1, so a version with this one belongs to no writer.
+#: Transactions are numbered from 1, so a version with this number belongs to no writer.
 NO_TRANSACTION: Final = 0
 #: Older than every version, whatever a clock shows.
 NO_VERSION: Version = (-(1 << 62), NO_TRANSACTION, 0)
-#: Peers, each with a number that grows when it restarts; see `hand_over.HandOver`.
+#: Maps each peer to its incarnation, a number that grows when it restarts. See `HandOver`.
 Incarnations: TypeAlias = Mapping[int, int]
 
 
 def make_repair_version(above: Version, now: int, repairer: int) -> Version:
-    """Return a version that is greater than `above`, but less than any later write's.
+    """Return a version for a repair: greater than `above`, but less than that of any later write.
 
-    A repair stores an old value again.  With the time of a clock, that value would replace a write
-    that the repair cannot see, because it was confirmed behind a partition.
+    A repair stores an old value again. If its time came from a clock, that value could replace a
+    write that the repair cannot see, because it was confirmed on the other side of a partition.
 
     Args:
         above: The greatest version that the replicas have stored or promised.
         now: The tick, which makes the version differ from those of earlier repairs.
         repairer: The transaction of the operation that repairs, or minus the number of the replica
-            that repairs by itself.  It makes the version differ from others of this tick.
+            that repairs by itself. It makes the version differ from others of this tick.
     """
     return above[TIME], above[TRANSACTION], (now + 2) * REPAIRS_PER_TICK + repairer
 
@@ -58,26 +59,29 @@ def get_repair_tick(version: Version) -> int:
 
 
 class Copy(msgspec.Struct, frozen=True, gc=False):
-    """One peer's version and value of a key; the value of a tombstone is None."""
+    """One peer's version and value of a key. A `value` of None marks a deleted key (tombstone)."""
 
     version: Version
     value: str | None
 
 
 class Promise(msgspec.Struct, frozen=True, gc=False):
-    """The newest versions that writers have announced to a replica for a key.
+    """A replica's promise to writers that it will not confirm older copies of a key.
 
-    newest: of any writer; older tombstones are rejected.
-    exclusive: of an exclusive query; all older copies are rejected.
+    Attributes:
+        newest: The greatest version promised to any writer. Older tombstones are rejected.
+        exclusive: The greatest version promised to an exclusive writer, such as a create, a delete
+            or a repair. All older copies are rejected.
     """
 
     newest: Version = NO_VERSION
     exclusive: Version = NO_VERSION
 
     def rejects(self, copy: Copy) -> bool:
-        """Return whether this promise forbids to confirm `copy`.
+        """Return whether this promise forbids a replica to confirm `copy`.
 
-        A blind writer relies only on the key's existence, so only tombstones break its promise.
+        A non-exclusive writer, such as an update, relies only on the existence of the key. So a
+        promise to such a writer rejects only tombstones.
         """
         return copy.version < (self.newest if copy.value is None else self.exclusive)
 
@@ -85,7 +89,7 @@ class Promise(msgspec.Struct, frozen=True, gc=False):
 class SavedMembers(NamedTuple):
     """The member list that a peer had when it went down in `tick`.
 
-    bits: one per peer, since thousands may crash at once.
+    `bits` has one bit per peer. It is compact because thousands of peers may crash at once.
     """
 
     tick: int = -1
@@ -98,12 +102,14 @@ class SavedMembers(NamedTuple):
 
 
 class GroupView(msgspec.Struct, frozen=True, gc=False):
-    """A peer's last view of the group; see `recovery`.
+    """A peer's last view of the group, which `recovery` uses to decide who served last.
 
-    ring: the last ring that the peer had while it knew the group; tick: until when it had that.
-    met: by other peer, the tick of the last hand-over to that peer.
-    whole_at: the last tick in which the peer served all its ranges.
-    is_wiped: the peer has lost its disk, and has not served all its ranges since.
+    Attributes:
+        tick: The last tick in which the peer had `ring`.
+        ring: The last ring that the peer had as an admitted member of the group.
+        met: For each other peer, the tick of the last hand-over to that peer.
+        whole_at: The last tick in which the peer served all its ranges.
+        is_wiped: Whether the peer has lost its disk, and has not served all its ranges since.
     """
 
     tick: int = -1
@@ -114,11 +120,13 @@ class GroupView(msgspec.Struct, frozen=True, gc=False):
 
 
 class SavedView(GroupView, frozen=True, gc=False):
-    """What a peer keeps on its disk about the group; it is lost with the disk.
+    """A `GroupView` with terms, as a peer keeps it on its disk. `recovery` explains terms.
 
-    term: the latest term that the peer has heard of; ring_term: the term in which it had `ring`.
-    is_witness: the peer has been in the group, with this disk, since it was put on the roster.
-    That is true of the first peers, and of any other once it is admitted.
+    Attributes:
+        term: The latest term that the peer has received.
+        ring_term: The term in which the peer had `ring`.
+        is_witness: Whether the peer has been in the group, with this disk, since it was put on the
+            roster. This is true for the initial peers, and for any other peer once it is admitted.
     """
 
     term: int = 0
@@ -127,17 +135,20 @@ class SavedView(GroupView, frozen=True, gc=False):
 
 
 class QueryRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
-    """Coordinator to replica, query round: a client operation, to be answered with the copy.
+    """The first message of an operation: the coordinator requests a replica's copy of the key.
 
-    value, operands: the `result` and the `operands` of the `ClientOperation`.
-    version: of the copy that a write round would send.
-    replicas: all receivers.
-    deadline: tick in which the operation times out.
-    repairs: the copy that it finds is to be written again, since no quorum has confirmed it.
-    settles: no client has asked; a replica repairs a copy that the write `transaction` left.
-    insists: the coordinator has a promise but no quorum, and asks again for all leases.
-    needs_promise: the coordinator has seen a copy that allows the write, so it asks for a promise
-    even from a replica whose own copy does not.
+    Attributes:
+        value: The `result` of the `ClientOperation`, which is the value to write.
+        version: The version that the new copy gets if the operation writes.
+        replicas: All receivers of this query.
+        deadline: The tick in which the operation times out.
+        repairs: Whether the newest value will be written again, because no quorum has confirmed it.
+        operands: The `operands` of the `ClientOperation`.
+        settles: Whether a replica started this repair without a client. `transaction` is then that
+            of the write that left the copy.
+        insists: Whether the query is repeated to end the leases of older writers.
+        needs_promise: Whether the replica must give a promise even if its own copy does not allow
+            the write. The coordinator sets this after it has seen a copy that does.
     """
 
     kind: OperationKind
@@ -155,14 +166,18 @@ class QueryRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 
     @classmethod
     def of(cls, action: ClientOperation, version: Version) -> "QueryRequest":
-        """Return the query of `action`; its coordinator adds replicas and deadline."""
+        """Return the query for `action`. The coordinator fills in `replicas` and `deadline`."""
         transaction, value, operands = version[TRANSACTION], action.result, action.operands
-        kind = cast(OperationKind, action.kind)  # or that of a workload, which only nodes get
+        # The kind may also be that of a workload, but only users' nodes receive those.
+        kind = cast(OperationKind, action.kind)
         return cls(kind, transaction, action.key, value, version, (), 0, False, operands)
 
     @property
     def exclusive(self) -> bool:
-        """Whether no other write may come before its own; a blind write allows that."""
+        """Whether no other write may come between this query and its write.
+
+        This is true for creates, deletes and repairs, but not for plain updates.
+        """
         return self.repairs or OPERATIONS[self.kind].is_exclusive
 
     @property
@@ -171,10 +186,11 @@ class QueryRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 
 
 class WriteRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
-    """Coordinator to replica, write round: a copy to store.
+    """The second message of an operation: the coordinator sends a replica a copy to store.
 
-    does: kind of the client's write; None: a repair.
-    voters: the replicas whose promises it rests on; none if a replica has the copy already.
+    Attributes:
+        does: The kind of the client's write, or None for a write-back or a repair.
+        voters: The replicas whose promises the write relies on. It is empty for a write-back.
     """
 
     kind: ClassVar = "write"
@@ -190,17 +206,20 @@ class WriteRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 
 
 class Reply(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
-    """Replica to coordinator, in both rounds: its copy now (None: none).
+    """A replica's reply to a `QueryRequest` or a `WriteRequest`.
 
-    asked: version of the request, or a newer one that is stored or announced there; then the
-    request came too late.  See also `declining`.
-    replicas: of the key, as the sender knows them.
-    is_contested: the copy came after a newer version was announced, so it counts for no quorum.
-    is_superseded: a writer has announced a version newer than the copy.
-    promise: the one that superseded the copy when the query came, unless it is to this query.
-    is_promise: the replica has promised the key to this query.
-    is_preempted: `asked` is a version that the replica has stored or promised.  Otherwise it only
-    repeats the request, which may be of an earlier round.
+    Attributes:
+        asked: The version of the request. If the request came too late, it is the newer version
+            that the replica has stored or promised. See also `declining`.
+        copy: The replica's copy, or None if it has none.
+        replicas: The replicas of the key according to the sender, with their incarnations.
+        is_contested: Whether the copy was stored although a promise rejects it. It then does not
+            count towards a quorum.
+        is_superseded: Whether the replica had promised a version newer than its copy.
+        promise: That promise, unless it was given to this same query.
+        is_promise: Whether the replica has given a promise to this query.
+        is_preempted: Whether `asked` is a newer version that the replica has stored or promised, as
+            opposed to the echo of a request from another round.
     """
 
     kind: ClassVar = "reply"
@@ -217,24 +236,31 @@ class Reply(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 
     @property
     def declines_repair(self) -> bool:
-        """Whether `asked`, if it is newer than the request, was made by `declining`."""
+        """Whether the replica declined a repair, which it signals with a special `asked` version.
+
+        This is meaningful only if `asked` is newer than the request. See `declining`.
+        """
         return self.asked[TRANSACTION] == NO_TRANSACTION
 
 
 def declining(repair: Version) -> Version:
-    """Return the `Reply.asked` that declines a repair.
+    """Return the special version that a replica puts in `Reply.asked` to decline `repair`.
 
-    It is newer than the repair, so the coordinator takes it for no promise.  It belongs to no
-    writer, so the coordinator knows that it was not outbid, and goes on without a repair.
+    It is newer than the repair, so the coordinator does not mistake it for a promise. It belongs to
+    no writer, so the coordinator does not treat it as a preemption, and continues without
+    repairing.
     """
     return repair[TIME] + 1, NO_TRANSACTION, 0
 
 
 class Digest(msgspec.Struct, frozen=True, gc=False):
-    """Hash over the sender's copies for a replica set as of tick `until`.
+    """A hash of the sender's copies for one replica set, which the receiver compares with its own.
 
-    is_reply: the digests are known to differ; the receiver offers its copies.
-    confirm: the receiver replies also if they are equal (rules 6).
+    Attributes:
+        until: The last tick whose writes are included.
+        is_reply: Whether the digests are already known to differ. The receiver then offers its
+            copies without comparing.
+        confirm: Whether the receiver must reply even if the digests are equal (rules 6 only).
     """
 
     kind: ClassVar = "digest"
@@ -248,9 +274,9 @@ class Digest(msgspec.Struct, frozen=True, gc=False):
 
 
 class Offer(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
-    """Versions that the sender has of keys that belong to the receiver.
+    """The sender's versions of some keys, so that the receiver can request the copies it lacks.
 
-    round: of the sender, as in a `Transfer`; the reply repeats it.
+    `round` is the sender's `Stabiliser.round`, which the reply echoes.
     """
 
     kind: ClassVar = "offer"
@@ -264,7 +290,12 @@ class Offer(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 
 
 class OfferReply(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
-    """Reply to an offer or a transfer: versions stored, at least as new, and keys to be sent."""
+    """The reply to an `Offer` or a `Transfer`.
+
+    Attributes:
+        held: The keys that the sender has in at least the offered version, with its versions.
+        wanted: The keys whose copies the sender requests.
+    """
 
     kind: ClassVar = "answer"
     transaction: ClassVar = 0
@@ -278,7 +309,7 @@ class OfferReply(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 
 
 class Transfer(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
-    """Copies for a peer that requested them."""
+    """The copies that the receiver has requested in an `OfferReply`."""
 
     kind: ClassVar = "transfer"
     transaction: ClassVar = 0
@@ -291,10 +322,14 @@ class Transfer(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 
 
 class HandOverRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
-    """New replica to a peer that may have served these `ranges`.
+    """A new replica's request for all data in `ranges`, sent to a peer that may have served them.
 
-    ring, term: those of the sender.  A peer replies only in this term.
-    is_poll: the sender has had a reply, and wants another only from a peer that knows the group.
+    Attributes:
+        round: The tick in which the sender's round of requests began. The reply echoes it.
+        ring: The sender's ring.
+        term: The sender's term. A receiver in a later term sends a `TermNotice` instead.
+        is_poll: Whether only a receiver that is admitted to the group should reply. The sender
+            already has an earlier reply.
     """
 
     kind: ClassVar = "hand-over-request"
@@ -309,12 +344,15 @@ class HandOverRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True)
 
 
 class HandOverReply(msgspec.Struct, frozen=True, gc=False):
-    """All copies and promises in those of the requested `ranges` on which both rings agree.
+    """All copies and promises that an old replica has in the ranges that it hands over.
 
-    served: the ones that the sender serves; displaced: other peers that may still do so.
-    knows_more: the sender lists members that the receiver does not.
-    saved: what the sender remembers of the group; None: it knows the group.
-    contested: the keys of those copies that are contested at the sender; unset before rules 11.
+    Attributes:
+        ranges: The requested ranges on whose replica sets both peers agree.
+        served: The part of `ranges` that the sender serves.
+        displaced: Former replicas that may still serve a part of `ranges`, with that part.
+        knows_more: Whether the sender lists members that the receiver does not.
+        saved: The sender's last view of the group, or None if it is admitted to the group.
+        contested: The keys whose copies are contested at the sender. It is unset before rules 11.
     """
 
     kind: ClassVar = "hand-over"
@@ -332,7 +370,11 @@ class HandOverReply(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def is_of_sponsor(self) -> bool:
-        """Whether the sender knows the group, and of no holder that the receiver could miss."""
+        """Whether this reply admits the receiver to the group.
+
+        The sender must be admitted itself. It must also serve some of the ranges, or list no member
+        that the receiver lacks. Otherwise the receiver could miss a holder of the data.
+        """
         return self.saved is None and (bool(self.served) or not self.knows_more)
 
     @property
@@ -341,7 +383,10 @@ class HandOverReply(msgspec.Struct, frozen=True, gc=False):
 
 
 class TermNotice(msgspec.Struct, frozen=True, gc=False):
-    """The term of the sender, for a peer that may be in an earlier one; see `recovery`."""
+    """Announces the sender's term to a peer that may be in an earlier one.
+
+    A new term begins when the group resumes without some missing peers. See `recovery`.
+    """
 
     kind: ClassVar = "term"
     keys: ClassVar[tuple[str, ...]] = ()
@@ -351,7 +396,7 @@ class TermNotice(msgspec.Struct, frozen=True, gc=False):
 
 
 class Relay(msgspec.Struct, frozen=True, gc=False):
-    """A message of a hand-over that goes from `source` to `target` by way of a third peer."""
+    """A hand-over message that a third peer forwards from `source` to `target`."""
 
     kind: ClassVar = "relay"
     transaction: ClassVar = 0
@@ -369,9 +414,11 @@ class Relay(msgspec.Struct, frozen=True, gc=False):
 
 
 class LeaveTransfer(msgspec.Struct, frozen=True, gc=False):
-    """Copies of a peer that has been leaving `since` a tick, for a replica that stays.
+    """Copies that a leaving peer sends to a replica that stays.
 
-    group: its member list; none if it does not know the group itself.
+    Attributes:
+        since: The tick in which the sender began to leave. The reply echoes it.
+        group: The sender's member list. It is empty if the sender is not admitted to the group.
     """
 
     kind: ClassVar = "leave-transfer"
@@ -386,7 +433,7 @@ class LeaveTransfer(msgspec.Struct, frozen=True, gc=False):
 
 
 class LeaveReply(msgspec.Struct, frozen=True, gc=False):
-    """The keys of a `LeaveTransfer` that are stored now; none if the sender leaves, too."""
+    """Confirms the `keys` of a `LeaveTransfer`. They are empty if the sender is leaving too."""
 
     kind: ClassVar = "leave-reply"
     transaction: ClassVar = 0
@@ -402,5 +449,5 @@ StoreMessage: TypeAlias = (
 StoreEnvelope: TypeAlias = Envelope[StoreMessage]
 #: Sends a message to the peer with this number.
 SendMessage: TypeAlias = Callable[[int, StoreMessage], None]
-#: The name in release 0.9.
+#: An alias for code written against release 0.9.
 Logbook = GroupView

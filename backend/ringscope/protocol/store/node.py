@@ -1,7 +1,8 @@
-"""The key-value node of one peer: its replica, coordinator, stabiliser and hand-over.
+"""The key-value node, which connects the parts of the store on one peer.
 
-Pure: `KeyValueNode.turn` gets the tick, the messages that arrived and the ring of this peer's
-member list; its only effects are the messages it posts and the events it emits.
+The simulation calls `KeyValueNode.start_operation` for each client request, and `turn` with the
+messages that have arrived and the peer's current ring. The node does no I/O. Its only outputs are
+the messages that it posts and the events that it emits.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -60,15 +61,17 @@ from ringscope.protocol.store.stabilisation import Stabiliser
 
 Emit = Callable[[AnyEvent], None]
 Post = Callable[[StoreEnvelope], None]
-#: The messages that a leaving peer still handles; none of them changes its copies.
+#: The messages that a leaving peer still handles. None of them changes its copies.
 _WHILE_LEAVING = (Reply, HandOverRequest, TermNotice, Relay, LeaveTransfer, LeaveReply)
 
 
 class LateStart(NamedTuple):
-    """What a peer knows that starts in `tick`, when the store is in use.
+    """The initial state of a peer that starts in `tick`, when the store is already in use.
 
-    view: from its disk.
-    saved, had_copies: as of its crash; rules 7 and 6 have these in place of the `view`.
+    Attributes:
+        saved: Its member list when it crashed. Rules 7 use this instead of `view`.
+        had_copies: Whether it had copies when it crashed. Rules 6 use this instead of `view`.
+        view: Its last view of the group, from its disk.
     """
 
     tick: int = 0
@@ -78,13 +81,15 @@ class LateStart(NamedTuple):
 
 
 class KeyValueNode:
-    """The store as one peer runs it.
+    """One peer of the key-value store. It passes each message to the part that handles it.
 
-    post: sends a message; emit: reports an event.
-    late: None if the store was not in use when this peer started.
+    Args:
+        post: Called to send a message.
+        emit: Called to report an event.
+        late: The peer's initial state, or None if the store was not in use when the peer started.
     """
 
-    #: Classes of its parts; `buggy_stores` replaces them.
+    #: The classes of the node's parts. Buggy stores and earlier rules override them.
     make_replica, make_coordinator, make_stabiliser = Replica, Coordinator, Stabiliser
     make_hand_over, make_recovery, make_settler = HandOver, OutageRecovery, Settler
 
@@ -123,7 +128,7 @@ class KeyValueNode:
         recovery = self.make_recovery(peer, late.view, roster, config.t_cleanup)
         self.hand_over = self.make_hand_over(peer, late.tick, recovery, emit)
         self.decommission: Decommission | None = None
-        #: Requests for keys that this peer does not serve yet: tick of arrival, sender, request.
+        #: Requests for keys that this peer does not serve yet, as (arrival tick, sender, request).
         self._parked: list[tuple[int, int, QueryRequest | WriteRequest]] = []
         self._handlers: dict[type[StoreMessage], Callable[[int, int, Any], None]] = {
             QueryRequest: self._on_request,
@@ -143,34 +148,40 @@ class KeyValueNode:
 
     @property
     def copies(self) -> dict[str, Copy]:
-        """What it stores, by key."""
+        """The copies that this peer stores, by key."""
         return self.replica.copies
 
     disk = copies
 
     @property
     def is_idle(self) -> bool:
-        """Whether no client waits for a result and no copy for another peer."""
+        """Whether this peer has no pending operation, and no copy that awaits a confirmation."""
         is_placed = self.decommission.is_done if self.decommission else self.stabiliser.is_idle
         return is_placed and not self.coordinator.pending
 
     @property
     def may_say_goodbye(self) -> bool:
-        """Whether a leaving peer has passed on its copies."""
+        """Whether this peer has passed on its copies before leaving. True if it is not leaving."""
         return self.decommission is None or self.decommission.is_done
 
     def state_for_hash(self) -> tuple[object, ...]:
-        """Return the state that `state_hash` covers."""
+        """Return the data that represents this object in the hash of a run's state."""
         parts = self.replica, self.coordinator, self.stabiliser
         changes = self.hand_over, self.decommission, self._parked
         return self._expire_at, self._settler, *parts, changes
 
     def can_answer(self, key: str, replicas: ReplicaSet) -> bool:
-        """Return whether this peer replies to a query about `key` that is sent to `replicas`."""
+        """Return whether this peer would reply to a query for `key`.
+
+        `replicas` are the receivers of the query. Only rules 6 and a buggy store look at them.
+        """
         return self.decommission is None and bool(self.hand_over.replica_set(key))
 
     def leave(self, now: int, deadline: int) -> None:
-        """Stop serving and pass on the copies; see `Decommission`."""
+        """Stop serving, and start passing this peer's copies to the peers that stay.
+
+        From the tick `deadline` on, one confirmation per copy is enough.
+        """
         copies, knows_group = self.replica.copies, self.hand_over.knows_group
         self.decommission = Decommission(self._peer, copies, knows_group, now, deadline)
         self._parked = []
@@ -184,9 +195,12 @@ class KeyValueNode:
     def start_operation(
         self, now: int, request: QueryRequest, shown: str | None, ring: Ring, quorum: int
     ) -> int:
-        """Coordinate a client operation; return the tick of the next turn that it needs.
+        """Start coordinating a client operation. Return the tick of the next turn that it needs.
 
-        shown: the value in its log line; ring: of this peer; quorum: of the scenario.
+        Args:
+            shown: The value to show in the operation's log line.
+            ring: This peer's current ring.
+            quorum: The configured quorum. It is lowered if fewer peers are in service.
         """
         request = self._query(now, request, ring.replicas(request.key))
         quorum = self._limit(quorum, ring)
@@ -213,10 +227,10 @@ class KeyValueNode:
         return replace(request, replicas=replicas, deadline=now + self._timeout)
 
     def turn(self, now: int, inbox: Sequence[StoreEnvelope], ring: Ring | None) -> int:
-        """Process one tick: messages, then timeouts and retries, then stabilisation.
+        """Process one tick: first the messages, then timeouts and retries, then stabilisation.
 
-        Returns the tick of the next turn that is due even without a message or a change of the
-        ring.
+        Returns the tick in which the node needs its next turn, unless a message arrives or the ring
+        changes before then.
         """
         if ring is not self.stabiliser.ring:
             self._set_ring(now, ring)
@@ -240,17 +254,17 @@ class KeyValueNode:
         self.stabiliser.set_ring(now, ring)
 
     def _settle(self, now: int, ring: Ring) -> int:
-        """Begin the repairs of contested copies that are due; return the tick of the next."""
+        """Start the due repairs of contested copies. Return the tick of the next repair."""
         for repair in self._settler.repairs(now, ring):
             if repair.transaction not in self.coordinator.pending:
                 self.coordinator.start(repair, self._limit(self._write_quorum, ring), now)
         return self._settler.due
 
     def _receive(self, now: int, inbox: Sequence[StoreEnvelope], ring: Ring | None) -> int:
-        """Handle the messages of a tick; return when the hand-over needs its next turn.
+        """Handle the messages of one tick. Return the tick in which the hand-over is due again.
 
-        Writes and then queries come last, by version: all replicas then serve writers of the same
-        tick in the same order, which is that of the scenario.
+        Writes and then queries are handled last, ordered by version. So all replicas handle the
+        writers of one tick in the same order, which is their order in the scenario.
         """
         hand_over, wake = self.hand_over, NEVER
         if ring is not None and ring is not hand_over.ring and ring != hand_over.ring:
@@ -265,7 +279,8 @@ class KeyValueNode:
                 queries.append(envelope)
             elif kind is WriteRequest:
                 writes.append(envelope)
-            elif type(envelope[2]) is Reply:  # `_on_reply` without its call: half of all messages
+            # This inlines `_on_reply`, because half of all messages are replies.
+            elif type(envelope[2]) is Reply:
                 if ended := self.coordinator.on_reply(envelope[0], envelope[2], now):
                     self._report(now, ended)
             else:
@@ -285,7 +300,10 @@ class KeyValueNode:
         return wake
 
     def _unpark(self, now: int) -> None:
-        """Handle the parked requests that can be served now; older ones have been sent again."""
+        """Handle the postponed requests for keys that this peer has started to serve.
+
+        Requests older than `RESEND_TICKS` are dropped, because their coordinators resend them.
+        """
         parked, self._parked = self._parked, []
         for since, source, request in parked:
             if now - since >= RESEND_TICKS:
@@ -296,7 +314,7 @@ class KeyValueNode:
                 self._parked.append((since, source, request))
 
     def abort_pending(self, now: int) -> None:
-        """Report all pending operations as `lost`: this peer is going down."""
+        """Report all pending operations as `lost`, because this peer is going down."""
         for operation in self.coordinator.pending.values():
             self._report(now, OperationResult(operation, "lost", operation.request.value))
 
@@ -307,7 +325,11 @@ class KeyValueNode:
             self._parked.append((now, source, request))
 
     def _answer(self, now: int, source: int, request: QueryRequest, replicas: Incarnations) -> None:
-        """Reply to a query; a write that is allowed is reported later, when it is stored."""
+        """Reply to a query, unless it has to wait for another writer.
+
+        This emits `ReplicaAnswered` for a read or a refusal. An allowed write is reported later,
+        when it is stored.
+        """
         key, kind, transaction = request.key, OPERATIONS[request.kind], request.transaction
         reply = self.replica.on_request(source, request, now, replicas)
         if reply is None:
@@ -327,7 +349,7 @@ class KeyValueNode:
         if not (replicas := self.hand_over.replica_set(key)):
             self._parked.append((now, source, write))
         elif stored or (allowed and write.does and not OPERATIONS[write.does].is_exclusive):
-            # Thomas's write rule: a blind write that a newer one has overtaken counts as done.
+            # Thomas's write rule: an update counts as done even if a newer write has overtaken it.
             self._post((self._peer, source, Reply(write.transaction, copy.version, copy, replicas)))
             if not stored and replica.copies[key].version > copy.version:
                 self._report_write(now, write)
@@ -381,7 +403,7 @@ class KeyValueNode:
                 self._send(relay, Relay(self._peer, source, reply))
 
     def _with_replica_state(self, reply: HandOverReply) -> HandOverReply:
-        """Return `reply` with the copies, promises and contested keys of its ranges."""
+        """Return `reply` with this peer's copies, promises and contested keys in its ranges."""
         replica, ranges = self.replica, reply.ranges
         promises = (item for item in replica.promises.items() if key_position(item[0]) in ranges)
         contested = (key for key in sorted(replica.contested) if key_position(key) in ranges)

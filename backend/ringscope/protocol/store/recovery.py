@@ -1,27 +1,32 @@
-"""Recovery: when a peer that has started late may take its member list for that of the group.
+"""Recovery, which decides when the store may serve again after all its peers were down.
 
-The peer knows the roster, its disk and its messages.  Usually it meets a *sponsor*, a peer that
-knows the group, and that *admits* it; see `hand_over`.  After an outage there is none, and the
-peers that are back go on as soon as the missing ones cannot have served without them.  That is so
-in two cases:
+A peer that starts late must not serve until its member list includes every peer that may have newer
+data. Usually a *sponsor*, which has stayed in the group, *admits* it (see `hand_over`). After a
+total outage there is no sponsor. A peer can then rely only on its disk, on its messages, and on the
+roster, which is the list of peers in service.
 
-- None is missing of the members that failed last (Skeen, 1985, "Determining the Last Process to
-  Fail").  See `_may_have_served`.
-- The missing ones are too few for a quorum.  Then they have confirmed nothing by themselves, and a
-  peer that is back has every write and every promise on its disk.  See `_lacks_no_write`.
+The peers that are back resume as soon as the missing ones cannot have served without them. That is
+true in two cases:
 
-A majority, as in Raft, would not be enough: this store goes on with any two peers that survive.
+1. All members that failed last are back (Skeen, 1985, "Determining the Last Process to Fail"). See
+   `_may_have_served`.
+2. The missing peers are too few for a quorum. Then they have confirmed nothing on their own, and
+   every write and promise is on the disk of a peer that is back. See `_lacks_no_write`.
 
-In the second case a missing peer may be alive and out of reach, and notice nothing.  So the others
-first begin a new *term*, named by its tick, and **all of them** write it to their disks.  Replies
-of different terms form no quorum, and a peer that hears of a later term stops serving until it is
-admitted and handed its ranges like a restarted one.
+Waiting for a majority, as in Raft, would not be enough, because this store keeps serving with any
+two surviving peers.
 
-The peers of the earlier term become a quorum again only if they admit a newcomer or an empty disk
-while all the others are out of reach.  That is a split group, as after any long partition.  To
-prevent it, a last survivor could never go on, since it cannot tell a crash from a partition.
+In the second case, a missing peer may be alive but unreachable, and notice nothing. So the others
+first begin a new *term*, which is named after its tick, and **all of them** write it to their
+disks. Replies from different terms do not form a quorum. A peer that receives a later term stops
+serving until it is admitted and gets its hand-over, like a restarted peer.
 
-The examples below have quorums of two.
+The peers of the earlier term can form a quorum again only if they admit a newcomer, or a peer with
+an empty disk, while all others are unreachable. The group is then split, as after any long
+partition. We accept this. Otherwise a last survivor could never resume, because it cannot
+distinguish a crash from a partition.
+
+The examples below assume quorums of two.
 """
 
 from collections.abc import Collection, Mapping, Sequence
@@ -35,10 +40,13 @@ from ringscope.protocol.store.roster import PeerRoster
 
 
 class OutageWait(NamedTuple):
-    """A peer serves nothing, since the `missing` ones may have served without it.
+    """Describes why a peer does not serve after an outage. The default value means no wait.
 
-    wiped: the members that have lost their disks.
-    ends_at: the tick in which it goes on without the missing; None: it does not by itself.
+    Attributes:
+        missing: The absent peers that may have served without it, and so may have newer copies.
+        wiped: The members that have lost their disks.
+        ends_at: The tick in which it resumes without the missing peers, or None if it keeps
+            waiting.
     """
 
     missing: Sequence[int] = ()
@@ -47,7 +55,13 @@ class OutageWait(NamedTuple):
 
 
 class Findings(NamedTuple):
-    """What follows from the views of all members; see the methods of the same names."""
+    """The conclusions drawn from all members' views of the group.
+
+    Attributes:
+        may_have_served: The absent peers that may have served after the current members.
+        lacks_no_write: Whether every confirmed write is on the disk of a current member.
+        wiped: The members that have lost their disks.
+    """
 
     may_have_served: list[int]
     lacks_no_write: bool
@@ -55,11 +69,14 @@ class Findings(NamedTuple):
 
 
 class OutageRecovery:
-    """One peer's view of the group, and what the replies of a round have told it.
+    """Decides when one peer may serve again after an outage, from the views of all members.
 
-    view: from its disk; None: it is one of the first peers, and starts for the first time.
-    patience: ticks of silence after which a peer counts as crashed.
-    term: the latest one that it has heard of.
+    `view` is the peer's last view of the group, from its disk. It is None for an initial peer that
+    starts for the first time.
+
+    Attributes:
+        patience: The number of silent ticks after which a peer is considered crashed.
+        term: The latest term that this peer has received.
     """
 
     def __init__(
@@ -69,33 +86,39 @@ class OutageRecovery:
         self._peer, self._view = peer, view or SavedView()
         self.term = self._view.term if isinstance(self._view, SavedView) else 0
         self._met = dict(self._view.met)
-        #: By peer that has replied and does not know the group either: its view.
+        #: The views of the peers that have replied and are not admitted either.
         self._views: dict[int, GroupView] = {}
-        #: The term in which the present members first had all replied without knowing the group.
+        #: The first term in which all current members had replied, and none was admitted.
         self._idle_term: int | None = None
-        #: Caches, since a peer that waits asks and is asked again and again.
+        #: These results are cached, because a waiting peer sends and answers many requests.
         self._found: tuple[Ring, int, Findings] | None = None
         self._report: tuple[Ring, GroupView] | None = None
 
     def state_for_hash(self) -> object:
-        """Return the state that `state_hash` covers."""
+        """Return the data that represents this object in the hash of a run's state."""
         return self.view(), self._views, self._idle_term
 
     # --- the own view -----------------------------------------------------------------------
 
     def view(self) -> GroupView:
-        """Return the view of this peer, as it is on its disk."""
+        """Return this peer's view of the group, as it is stored on its disk."""
         return replace(self._view, met=dict(self._met), term=self.term)
 
     def report(self, ring: Ring) -> GroupView:
-        """Return the view for a peer with this `ring`, which asks its own members anyway."""
+        """Return this peer's view of the group, to be sent to a peer whose ring is `ring`.
+
+        `met` omits the members of `ring`, because the receiver contacts those anyway.
+        """
         if self._report is None or self._report[0] is not ring:
             met = {peer: self._met[peer] for peer in sorted(self._met.keys() - ring.listed)}
             self._report = ring, replace(self._view, met=met)
         return self._report[1]
 
     def note_ring(self, now: int, ring: Ring, is_whole: bool) -> None:
-        """Note that this peer is in the group until `now`; is_whole: it serves all its ranges."""
+        """Record that this peer was in the group with `ring` until tick `now`.
+
+        `is_whole` is true if the peer serves all its ranges.
+        """
         view = replace(self._view, tick=now, ring=ring, ring_term=self.term, is_witness=True)
         if is_whole and len(ring.members) >= self.roster.smallest_group:
             # While a forgotten peer is listed, no new replica has taken its place.
@@ -104,7 +127,7 @@ class OutageRecovery:
         self._view, self._found, self._report, self._idle_term = view, None, None, None
 
     def note_hand_over(self, now: int, peer: int) -> None:
-        """Note that `peer` may serve from now on, though it may not be on the last lists."""
+        """Record a hand-over to `peer`, which may then serve even if no saved list includes it."""
         self._met[peer] = now
         if self._report is None or peer not in self._report[0].listed:
             self._report = None
@@ -114,11 +137,11 @@ class OutageRecovery:
     # --- the replies of a round -------------------------------------------------------------
 
     def begin_round(self) -> None:
-        """Forget the replies so far."""
+        """Discard the views that other peers have sent so far."""
         self._views, self._found = {}, None
 
     def hear(self, peer: int, view: GroupView | None) -> None:
-        """Record the `view` in a reply of `peer`; None if `peer` knows the group."""
+        """Record the `view` that `peer` has sent. It is None if `peer` is admitted to the group."""
         if view is None:
             self._views.pop(peer, None)
         elif self._views.get(peer) is view:
@@ -128,21 +151,21 @@ class OutageRecovery:
         self._found = None
 
     def note_all_replied(self) -> None:
-        """Note that all members have replied in the present term, and none has admitted it."""
+        """Record that all members have replied in the current term without admitting this peer."""
         if self._idle_term is None:
             self._idle_term = self.term
 
     def note_new_members(self) -> None:
-        """Note that a member has come, gone or restarted."""
+        """Record that a member has joined, been removed or restarted."""
         self._idle_term = None
 
     # --- the decisions ----------------------------------------------------------------------
 
     def wait(self, ring: Ring, since: int) -> OutageWait:
-        """Return for whom to wait, now that all members of `ring` have replied.
+        """Return which absent peers to wait for, once all members of `ring` have replied.
 
-        since: the tick of the last change of ring or term.  A missing peer that runs gets as much
-        time from then on as a member gets before it is removed.
+        `since` is the tick of the last change of the ring or term. Even if it is safe to resume
+        without the missing peers, they get `patience` ticks from then to appear.
         """
         found = self._find(ring)
         if not found.may_have_served or (found.lacks_no_write and self._has_left_nobody_behind):
@@ -151,18 +174,22 @@ class OutageRecovery:
         return OutageWait(found.may_have_served, found.wiped, ends_at)
 
     def looks_lasting(self, ring: Ring) -> bool:
-        """Return whether the replies so far show missing peers that are enough for a quorum."""
+        """Return whether the outage will probably last, judging by the replies so far.
+
+        That is the case if enough peers for a quorum are absent, and some absent peer may have
+        served after the members of `ring`.
+        """
         if self.roster.count_absent(ring) < self.roster.smallest_group:
             return False
         return bool(self._find(ring).may_have_served)
 
     @property
     def _has_left_nobody_behind(self) -> bool:
-        """Whether no missing peer can serve in the present term apart from the members.
+        """Whether the members began the current term together, so no absent peer can serve in it.
 
-        The members must have begun it together.  A term that one of them merely brings along is
-        not enough.  Say peers 1 and 2 begin term 70, peer 2 restarts, and meets only peer 3.  Peer
-        1 serves in term 70, so these two need a later one.
+        A term that one member brings along is not enough. Suppose peers 1 and 2 begin term 70, and
+        peer 2 then restarts and reaches only peer 3. Peer 1 still serves in term 70, so peers 2 and
+        3 need a later term.
         """
         return self._idle_term is not None and self._idle_term < self.term
 
@@ -174,10 +201,10 @@ class OutageRecovery:
         return self._found[2]
 
     def _examine(self, ring: Ring, views: Mapping[int, GroupView]) -> Findings:
-        # A peer that the group went on without may have the latest tick, but not the latest term.
+        # A peer that the group left behind may have the latest tick, but not the latest term.
         last_term = max(map(_ring_term, views.values()))
         current = {peer: view for peer, view in views.items() if _ring_term(view) == last_term}
-        # A list lacks a newcomer or a suspect for a while, so all the last ones count.
+        # A list can briefly lack a newcomer or a suspected peer, so we use all recent lists.
         since = max(view.tick for view in current.values()) - self.patience
         last, has_served = self._last_members(views.values(), since)
         wiped = sorted(peer for peer, view in views.items() if view.is_wiped)
@@ -188,8 +215,10 @@ class OutageRecovery:
         return Findings(self._may_have_served(ring, last, is_known), lacks_no_write, wiped)
 
     def _last_members(self, views: Collection[GroupView], since: int) -> tuple[set[int], bool]:
-        """Return the peers that were listed or handed a range after the tick `since`, and whether
-        one of those lists was long enough for a quorum.
+        """Return the peers that, according to `views`, may have served after the tick `since`.
+
+        These are the peers that were listed or got a hand-over after that tick. The second result
+        is true if one of those member lists was long enough for a quorum.
         """
         lists = {id(one.ring): one.ring for one in views if one.ring and one.tick > since}.values()
         last = {peer for one in views for peer, tick in one.met.items() if tick > since}
@@ -199,25 +228,28 @@ class OutageRecovery:
     def _may_have_served(self, ring: Ring, last: set[int], is_known: bool) -> list[int]:
         """Return the peers outside `ring` that may have served after its members.
 
-        Whoever served later was admitted by one of the `last` members, whose view would show it.
-        So if peers 4 and 5 crash at tick 40 and peers 1 to 3 at tick 100, these three need nobody.
+        Any peer that served later was admitted by one of the `last` members, whose view would show
+        it. So if peers 4 and 5 crash at tick 40, and peers 1 to 3 at tick 100, these three can
+        resume on their own.
 
-        Else the whole roster counts, since the last members are not known (`is_known`):
+        If the last members are uncertain, every absent peer on the roster is returned instead. That
+        is the case if one of them is off the roster, or if `is_known` is false. For example:
 
-        - A view is lost.  Peer 3 may have outlived peers 1 and 2, gone on with peer 4, and then
-          lost its disk.  Or it has left, or is forgotten.
-        - A member was forgotten, and is back.  Peers 4 and 5 may have gone on for that very reason.
-        - The last list is too short to have served.  If peer 1 was left alone, peers 2 and 3 may
-          have gone on without it later.
+        - A view is lost. Peer 3 may have outlived peers 1 and 2, continued with peer 4, and then
+          lost its disk, left, or been forgotten.
+        - A forgotten member is back. Peers 4 and 5 may have resumed because it was forgotten.
+        - The last list is too short for a quorum. If peer 1 was left alone, peers 2 and 3 may have
+          resumed without it later.
         """
         roster = self.roster.peers
         return sorted((last if is_known and last <= roster else roster) - ring.listed)
 
     def _count_needed(self, views: Collection[GroupView]) -> int:
-        """Return how many members must have served: a quorum, or all that have been in the group.
+        """Return how many members must have served all their ranges before the store can resume.
 
-        Say peers 1 and 2 have long been the whole roster, and after an outage peer 1 meets the
-        newcomer 4.  Peer 4 has never served, and need not have.
+        That is a quorum, or fewer if fewer members have ever been in the group. Suppose peers 1 and
+        2 have long been the whole roster, and after an outage peer 1 reaches only the newcomer 4.
+        Peer 4 has never served, and is not required to.
         """
         return max(1, min(self.roster.smallest_group, sum(bool(view.ring) for view in views)))
 
@@ -226,12 +258,13 @@ class OutageRecovery:
     ) -> bool:
         """Return whether every confirmed write is on the disk of a member of `ring`.
 
-        A quorum has stored such a write.  So it is enough that fewer peers are missing or `wiped`:
-        if peers 1 and 2 confirm a write and peer 1 is missing, peer 2 must have kept its disk.
+        A quorum has stored each such write. So it is enough that fewer than a quorum are missing or
+        have lost their disks (`wiped`). If peers 1 and 2 confirm a write and peer 1 is missing,
+        peer 2 must have kept its disk.
 
-        A holder that is struck off the roster is not counted as missing.  If peer 2 is forgotten at
-        tick 50, only peer 1 has that write until a new replica is handed the key.  So the `last`
-        members must have served all their ranges since tick 50, and so must `needed` members.
+        A holder that was taken off the roster does not count as missing. If peer 2 is forgotten at
+        tick 50, only peer 1 has that write until a new replica gets the key. So at least `needed`
+        members, including all listed `last` members, must have served all their ranges since then.
         """
         roster = self.roster
         unaccounted = roster.count_absent(ring) + wiped
@@ -242,7 +275,7 @@ class OutageRecovery:
 
 
 def was_admitted(view: GroupView) -> bool:
-    """Return whether the peer of `view` has been in the group since it was put on the roster."""
+    """Return whether the owner of `view` has been in the group since it was put into service."""
     return isinstance(view, SavedView) and view.is_witness
 
 
@@ -250,5 +283,5 @@ def _ring_term(view: GroupView) -> int:
     return view.ring_term if isinstance(view, SavedView) else 0
 
 
-#: The name in release 0.9.
+#: An alias for code written against release 0.9.
 Recovery = OutageRecovery

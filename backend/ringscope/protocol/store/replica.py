@@ -1,4 +1,23 @@
-"""Replica: the copies stored by one peer, and its replies to coordinators."""
+"""The replica, which stores one peer's copies and replies to coordinators.
+
+Two mechanisms order the concurrent writers of a key.
+
+**Promises** keep the store correct. A writer bases its decision on the copy in the reply to its
+query. So with that reply, the replica promises to reject older copies. Promises never expire. If
+the local copy does not allow the operation, the query is answered like a read, without a promise. A
+copy that arrives by another route although a promise rejects it is *contested*, and does not count
+towards a quorum.
+
+**Leases** only keep writers from preempting each other. After a promise, the queries of other
+writers wait until the write arrives, for at most `LEASE_TICKS`. The details are:
+
+- *Blind* writes, such as updates, do not depend on the old value. They share a lease.
+- A writer that cannot finish before its deadline gets no lease.
+- A repair takes the lease from a client whose write has not arrived within `ARRIVAL_TICKS`, because
+  that client has probably found the same unconfirmed copy.
+- Other repairs wait for the first repair, and are then declined.
+- An insisting query ends the lease of any older writer. See `Coordinator._insist`.
+"""
 
 import msgspec
 
@@ -17,7 +36,7 @@ from ringscope.protocol.store.messages import (
     declining,
 )
 
-#: Ticks that a replica keeps a key for one writer; its write takes two to arrive.
+#: Ticks for which a replica reserves a key for one writer. The write takes two ticks to arrive.
 LEASE_TICKS = 4
 #: Ticks from the reply to a query until the write arrives, and until it is confirmed, if nothing
 #: delays it.
@@ -26,13 +45,13 @@ _NO_PROMISE = Promise()
 
 
 class Lease(msgspec.Struct, gc=False, array_like=True):
-    """Granted to the last writer that got a promise.
+    """Reserves a key for the last writer that got a promise.
 
     Attributes:
-        version: The version of its query.
+        version: The version of the writer's query.
         until: The tick until which queries of other writers wait.
         since: The tick of the promise.
-        holder: Its transaction.
+        holder: The writer's transaction number.
     """
 
     version: Version
@@ -42,22 +61,13 @@ class Lease(msgspec.Struct, gc=False, array_like=True):
 
 
 class Replica:
-    """The copies stored by one peer, by key.  Deleted keys stay as tombstones.
+    """The copies that one peer stores, with its promises and leases to writers.
 
-    The reply to a writer's query is a promise to reject older copies, because the writer decides by
-    the copy that it was told of.  Promises keep the store correct, and never expire.  A writer gets
-    none if the copy here refuses its operation, which is then answered like a read.
-
-    The reply also grants a lease: queries of other writers wait until the write arrives, at most
-    `LEASE_TICKS`.  Leases only keep writers from outbidding each other.  Blind writes share theirs,
-    and a writer that cannot finish in time gets none.  A repair takes the lease from a client's
-    write that has not come in `ARRIVAL_TICKS`, since that writer has probably found the same
-    unconfirmed copy.  Other repairs wait for the repair, and are declined.  A query that
-    insists ends the lease of any older writer; see `Coordinator._insist`.
-
-    A copy that is stored in spite of a promise is contested, and counts for no quorum.
-
-    `changed`: keys changed since the caller last cleared it, with the version before (or None).
+    Attributes:
+        copies: The copy of each key. Deleted keys stay as tombstones.
+        changed: The keys that changed since the stabiliser last processed them. Each has its
+            earlier version, or None if it had no copy.
+        promises: The promise for each key, which makes the replica reject older copies.
     """
 
     #: Whether it fills in `Reply.promise`.
@@ -85,23 +95,23 @@ class Replica:
         self.copies: dict[str, Copy] = {}
         self.changed: dict[str, Version | None] = {}
         self.promises: dict[str, Promise] = {}
-        #: Keys whose copy came in spite of a promise; see `Reply.is_contested`.
+        #: The keys whose copy was stored although a promise rejects it.
         self.contested: set[str] = set()
         self._leases: dict[str, Lease] = {}
-        #: By key: when the write of the last client that got a promise arrives, if there is one.
+        #: For each key, the tick in which the write of the last answered client would arrive.
         self._write_due: dict[str, int] = {}
         #: Keys whose last lease was for a repair.
         self._repaired: set[str] = set()
-        #: By key: the newest repair that a write has made needless.
+        #: For each key, the version of the newest repair that a write has made unnecessary.
         self._declined: dict[str, Version] = {}
-        #: Delayed queries by key and transaction: tick of arrival, coordinator, request.
+        #: The waiting queries by key and transaction, as (arrival tick, coordinator, request).
         self._waiting: dict[str, dict[int, tuple[int, int, QueryRequest]]] = {}
-        #: Transaction and `ok` of the answers that were reported; `expire_leases` ages them.
+        #: The (transaction, ok) pairs already reported as events. `expire_leases` drops old ones.
         self._answered: set[tuple[int, bool]] = set()
         self._answered_earlier: set[tuple[int, bool]] = set()
 
     def state_for_hash(self) -> tuple[object, ...]:
-        """Return the state that `state_hash` covers."""
+        """Return the data that represents this object in the hash of a run's state."""
         return *self._hashed(), self._write_due
 
     def _hashed(self) -> tuple[object, ...]:
@@ -112,7 +122,11 @@ class Replica:
     def on_request(
         self, source: int, request: QueryRequest, now: int, replicas: Incarnations
     ) -> Reply | None:
-        """Return the reply to a query; None: it waits for the lease of another writer."""
+        """Return the reply to a query, or None if the query must wait for another writer.
+
+        A writer's query may get a promise and a lease, or be preempted by a newer version. A
+        waiting query is returned later by `release_lease`. `replicas` is copied into the reply.
+        """
         key, version, held = request.key, request.version, self.copies.get(request.key)
         promise, stored = self.promises.get(key, _NO_PROMISE), held.version if held else NO_VERSION
         kind, is_promise, is_preempted = OPERATIONS[request.kind], False, False
@@ -123,7 +137,7 @@ class Replica:
         elif request.repairs or kind.writes:
             newest = promise.newest if promise.newest > version else version
             exclusive = request.exclusive
-            # Blind writes do not preempt each other: in any order the newest one stays.
+            # Blind writes do not preempt each other, because the newest one wins in any order.
             rival = newest if exclusive else promise.exclusive
             will_write = (
                 kind.allows(held.value if held else None, request.operands)
@@ -146,7 +160,7 @@ class Replica:
         )  # fmt: skip
 
     def reply_without_storing(self, write: WriteRequest, replicas: Incarnations) -> Reply:
-        """Return the reply to a write that was rejected, or whose copy was here already."""
+        """Return the reply to a write that was rejected, or is not newer than the local copy."""
         newest, is_contested = self.newest_version(write.key), self.is_contested(write.key)
         return Reply(
             write.transaction, newest, self.copies.get(write.key), replicas, is_contested,
@@ -154,21 +168,23 @@ class Replica:
         )  # fmt: skip
 
     def _declines(self, repair: QueryRequest, now: int) -> bool:
-        """Return whether a repair would hold up other writers for nothing."""
+        """Return whether to decline `repair`, because it is unnecessary or would time out."""
         return self._is_needless(repair) or now + WRITE_TICKS > repair.deadline
 
     def _is_needless(self, repair: QueryRequest) -> bool:
-        """Return whether `repair` began no later than one that a write has made needless."""
+        """Return whether a write has made `repair`, or a later repair of its key, unnecessary."""
         return repair.version[AUTHOR] <= self._declined.get(repair.key, NO_VERSION)[AUTHOR]
 
     def _take_turn(self, request: QueryRequest, will_write: bool, now: int) -> bool:
-        """Return whether to reply now.  A repair lets a write arrive that may be on its way.
+        """Return whether a writer's query can be answered now, and take the lease if it needs one.
 
-        Say an update gets its replies at tick 59, and the repair of a read arrives at tick 60.  A
-        promise to the repair would reject the write at tick 61, and a write is never tried again.
-        The copy here does not tell whether a writer goes on to write, so the repair waits for any
-        writer; later writers wait for the repair.  Waiting is safe: to a coordinator it is the same
-        as a slow network.
+        A repair first waits for a write that may be in transit. Suppose an update gets its replies
+        at tick 59, and the repair of a read arrives at tick 60. A promise to the repair would
+        reject the write at tick 61, and a rejected write is never retried.
+
+        The local copy does not show whether a writer will really write. So a repair waits for any
+        writer, and later writers wait for the repair. Waiting is safe, because to a coordinator it
+        looks like a slow network.
         """
         key = request.key
         if request.repairs:
@@ -181,21 +197,24 @@ class Replica:
         return has_turn
 
     def _repair_waits(self, writer: QueryRequest, now: int) -> bool:
-        """Return whether the repair of another operation waits for the key of `writer`."""
+        """Return whether another operation's repair is waiting for the same key as `writer`."""
         return any(
             query.repairs and transaction != writer.transaction and now - since < LEASE_TICKS
             for transaction, (since, _, query) in self._waiting[writer.key].items()
         )
 
     def _take_lease(self, request: QueryRequest, will_write: bool, now: int) -> bool:
-        """Return whether it is this writer's turn; if it is going to write, keep the key for it."""
+        """Return whether the current lease lets `request` proceed.
+
+        If so, the request gets a new lease, provided it will write and can finish in time.
+        """
         key, lease = request.key, self._leases.get(request.key)
         if request.repairs and key not in self._repaired:
-            lease = None  # a repair waits only for another repair
+            lease = None  # A repair waits only for the lease of another repair.
         if lease and now < lease.until and lease.holder != request.transaction:
             are_both_blind = not request.exclusive and lease.version > self.promises[key].exclusive
             if are_both_blind and request.version < lease.version:
-                return True  # the lease stays with the newer one
+                return True  # The newer writer keeps the lease.
             if not are_both_blind or self._exclusive_waits(key, now):
                 return False
         if key in self._waiting:
@@ -210,7 +229,7 @@ class Replica:
         return True
 
     def _exclusive_waits(self, key: str, now: int) -> bool:
-        """Return whether an exclusive query waits, which blind writes must not overtake."""
+        """Return whether an exclusive query is waiting for `key`. Updates must not overtake it."""
         waiting = self._waiting.get(key, {}).values()
         return any(query.exclusive and now - since < LEASE_TICKS for since, _, query in waiting)
 
@@ -219,32 +238,32 @@ class Replica:
         return self._leases[key].holder if key in self._leases else NO_TRANSACTION
 
     def newest_version(self, key: str) -> Version:
-        """Return the newest version stored or announced by a writer."""
+        """Return the newest version of `key` that this replica has stored or promised."""
         held = self.copies.get(key)
         return max(held.version if held else NO_VERSION, self.promises.get(key, _NO_PROMISE).newest)
 
     def rejects(self, key: str, copy: Copy) -> bool:
-        """Return whether a promise forbids to confirm `copy`.
+        """Return whether a promise forbids this replica to confirm `copy`.
 
-        Say peers 1 and 2 tell a create at tick 40 that the key is missing, and peers 2 and 3 tell
-        a second create the same at tick 41.  If peer 2 still confirmed the first, both would
-        succeed.
+        Suppose peers 1 and 2 reply to a create at tick 40 that the key is missing. Peers 2 and 3
+        reply the same to a second create at tick 41. If peer 2 still confirmed the first create,
+        both would succeed.
         """
         return self.promises.get(key, _NO_PROMISE).rejects(copy)
 
     def is_contested(self, key: str) -> bool:
-        """Return whether the copy of `key` came in spite of a promise."""
+        """Return whether the copy of `key` was stored although a promise rejects it."""
         return key in self.contested
 
     def inherit(self, key: str, promise: Promise, uncontested: Copy | None = None) -> None:
-        """Take over the promise of a former replica, after its copy.
+        """Take over a former replica's promise for `key`. Store that replica's copy first.
 
-        Say peers 1 and 2 promise a key to a create at tick 40, and peer 4 replaces peer 1 at tick
-        42.  Without the promise, peers 3 and 4 could confirm an older create that was delayed.
+        Suppose peers 1 and 2 promise a key to a create at tick 40, and peer 4 replaces peer 1 at
+        tick 42. Without the promise, peers 3 and 4 could confirm an older create that was delayed.
 
         Args:
-            uncontested: The copy of the former replica, unless it is contested there.  The writer
-                was told of this copy, so the promise does not contest it here either.
+            uncontested: The copy of the former replica, unless it is contested there. The writer
+                has seen this copy, so the promise does not make it contested here either.
         """
         self._merge_promise(key, promise)
         copy = self.copies.get(key)
@@ -258,18 +277,22 @@ class Replica:
         )
 
     def is_first_answer(self, transaction: int, ok: bool) -> bool:
-        """Return whether this is the first answer with this `ok` to a transaction; record it."""
+        """Record an answer to `transaction`, and return whether it is the first with this `ok`.
+
+        This avoids duplicate events when a request is sent again.
+        """
         answer = transaction, ok
         is_first = answer not in self._answered and answer not in self._answered_earlier
         self._answered.add(answer)
         return is_first
 
     def store(self, key: str, copy: Copy) -> bool:
-        """Store `copy` if it is newer than the one here; return whether it was.
+        """Store `copy` if it is newer than the local copy. Return whether it was stored.
 
-        A copy that a promise rejects can still arrive by stabilisation, and may be a confirmed
-        one, so it is kept.  But it is contested: if it counted, a read could settle a value at
-        tick 42 that the writer, told of the copy before it at tick 40, then overwrites unseen.
+        A copy that a promise rejects can still arrive by stabilisation. It is stored, because a
+        quorum may have confirmed it. But it is marked as contested, and does not count towards a
+        quorum. Otherwise a read could return it at tick 42, and a writer that queried at tick 40
+        could then overwrite it without having seen it.
         """
         held = self.copies.get(key)
         if held is not None and held.version >= copy.version:
@@ -283,11 +306,11 @@ class Replica:
         return True
 
     def release_lease(self, key: str, now: int) -> list[tuple[int, QueryRequest]]:
-        """End the lease on `key` after its write; return the waiting queries with their
-        coordinators.
+        """End the lease on `key` after a write, and return the queries that waited for it.
 
-        Coordinators repeat their queries, so one that has not arrived again for `LEASE_TICKS` has
-        been dropped by its coordinator.
+        Each result is a pair (coordinator, query). Coordinators resend their queries, so a query
+        that was not resent for `LEASE_TICKS` is obsolete and left out. If the lease belongs to a
+        newer write that has not arrived yet, it continues, and the result is empty.
         """
         if lease := self._leases.get(key):
             if self._outlasts_write(key, lease):
@@ -303,16 +326,16 @@ class Replica:
         ]
 
     def _end_lease(self, key: str, now: int) -> None:
-        """Safe at any time: the promise to the holder stays."""
+        """End the lease on `key`. This is always safe, because the promise to its holder stays."""
         if lease := self._leases.get(key):
             lease.until = now
 
     def _outlasts_write(self, key: str, lease: Lease) -> bool:
-        """Return whether a newer blind write shares the lease, and has not arrived yet."""
+        """Return whether `lease` belongs to a newer write than the one just stored."""
         return lease.version > self.copies[key].version
 
     def drop(self, key: str) -> None:
-        """Remove the copy of `key`; leaves no tombstone."""
+        """Remove the copy of `key` without leaving a tombstone."""
         self.changed.setdefault(key, self.copies.pop(key).version)
         self.contested.discard(key)
 

@@ -1,9 +1,9 @@
 """The roster: the peers that the operator has put into service, whether they run or not.
 
-Member lists say who seems to be alive, and can be wrong.  The roster is configuration, like the
-address of the introducer, so every peer may read it.  Only a person changes it: `JOIN` and
-`RESTART` add a peer that is not on it, `LEAVE` and `FORGET` strike one off.  A crash does not, and
-neither does the restart of a peer that is on it.
+A member list shows which peers seem to be alive, and can be wrong. The roster is configuration,
+like the address of the introducer, so every peer may read it. Only the operator changes it. `JOIN`
+and `RESTART` add a peer that is not on it, and `LEAVE` and `FORGET` remove a peer. A crash does not
+change it.
 """
 
 from ringscope.protocol.ring import Ring
@@ -11,13 +11,14 @@ from ringscope.protocol.store.coordinator import NEVER, StoreConfig, effective_q
 
 
 class PeerRoster:
-    """The peers in service, at first those numbered up to `size`.
+    """The peers that are in service, whether they run or not. Initially these are 1 to `size`.
 
-    highest: the highest number that a peer has had.
-    changes: how often the roster has changed.
-    is_founded: whether the store has been founded; nobody serves before.
-    thinned: the last tick in which a change may have left a write with fewer holders on the roster
-    than a quorum.  That happens when a holder is struck off, and when the quorum grows.
+    Attributes:
+        highest: The highest peer number that was ever on the roster.
+        changes: The number of changes so far.
+        is_founded: Whether the first peers have started the store. No peer serves before that.
+        thinned: The last tick in which a change may have left a write with less than a quorum of
+            holders on the roster. That happens when a peer is removed, and when the quorum grows.
     """
 
     def __init__(self, size: int, config: StoreConfig) -> None:
@@ -27,34 +28,35 @@ class PeerRoster:
         self.is_founded = False
         self.thinned = -NEVER
         self._quorum = min(config.read_quorum, config.write_quorum)
-        #: A cache of `count_absent`, which all peers of a long wait ask about the same ring.
+        #: The last result of `count_absent`. In a long outage, all peers call it with the same
+        #: ring.
         self._absent: tuple[Ring, int, int] | None = None
 
     def state_for_hash(self) -> object:
-        """Return the state that `state_hash` covers."""
+        """Return the data that represents this object in the hash of a run's state."""
         return sorted(self.peers), self.highest, self.is_founded, self.thinned
 
     def limit(self, quorum: int) -> int:
-        """Return `quorum`, or the size of the roster if that is less.
+        """Return `quorum`, capped at the number of peers on the roster.
 
-        The member list would not do.  A peer that is cut off at tick 40 lists only itself from tick
-        62 on, and would confirm writes alone while the others confirm theirs.
+        Capping it at the size of a member list would be unsafe. A peer that is cut off at tick 40
+        lists only itself from tick 62 on, and would confirm writes alone while the others do too.
         """
         return effective_quorum(quorum, len(self.peers))
 
     @property
     def smallest_group(self) -> int:
-        """The fewest peers that can answer a client."""
+        """The smallest number of peers that can form a read or write quorum."""
         return self.limit(self._quorum)
 
     def count_absent(self, ring: Ring) -> int:
-        """Return how many of its peers are not on `ring`."""
+        """Return how many peers on the roster are not members of `ring`."""
         if self._absent is None or self._absent[0] is not ring or self._absent[1] != self.changes:
             self._absent = ring, self.changes, len(self.peers - ring.listed)
         return self._absent[2]
 
     def add(self, now: int, peer: int) -> None:
-        """Put a peer into service, unless it is."""
+        """Add `peer` to the roster, unless it is already on it."""
         if peer in self.peers:
             return
         if len(self.peers) < self._quorum:
@@ -64,15 +66,18 @@ class PeerRoster:
         self.changes += 1
 
     def remove(self, now: int, peer: int, heirs: int) -> None:
-        """Strike a peer off; only rules 8 know that its copies have reached `heirs` other peers."""
+        """Remove `peer` from the roster.
+
+        `heirs` is the number of other peers that have received its copies. Only rules 8 use it.
+        """
         self.peers.discard(peer)
         self.changes += 1
         self._thin(now)
 
     def _thin(self, now: int) -> None:
-        if self.is_founded:  # else there is no write yet
+        if self.is_founded:  # Before that, there are no writes to lose.
             self.thinned = now
 
 
-#: The name in release 0.9.
+#: An alias for code written against release 0.9.
 Roster = PeerRoster

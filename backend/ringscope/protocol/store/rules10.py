@@ -1,8 +1,11 @@
-"""The store of rules 10, as its differences from today's.  Stored runs depend on every line.
+"""The store under rules 10, written as overrides of the current store.
 
-Every writer gets a promise, even one that will be refused.  A promise that is handed over contests
-the copy that comes with it.  A repair takes its version from the clock.  So after a partition, the
-side on which nobody wrote can give an old value a version that replaces the other side's writes.
+Do not change its behaviour, because stored runs must stay reproducible. It differs as follows:
+
+- Every writer gets a promise, even if its operation will be refused.
+- A promise that is handed over makes the copy that comes with it contested.
+- A repair takes its version from the clock. So after a partition, a side on which no client wrote
+  can give an old value a version that replaces the other side's writes.
 """
 # ruff: noqa: D102 (the base classes say what these methods do)
 
@@ -27,7 +30,7 @@ from ringscope.protocol.store.settling import Settler
 
 
 class Replica10(Replica):
-    """Promises the key to every writer."""
+    """The replica of rules 10, which gives a promise even to a writer that it refuses."""
 
     flags_replies = False
     promises_to_refused = True
@@ -54,7 +57,10 @@ class Replica10(Replica):
 
 
 class Coordinator10(Coordinator):
-    """A repair has a version like a write's, so each can use the promises given to the other."""
+    """The coordinator of rules 10, whose repairs take their versions from the clock, like writes.
+
+    So an operation can use the promises to its repair for its write, and the other way round.
+    """
 
     __slots__ = ()
 
@@ -98,14 +104,14 @@ class Coordinator10(Coordinator):
 
 
 class Settler10(Settler):
-    """Takes the version of a repair from the tick."""
+    """The settler of rules 10, which uses the current tick as the time in a repair's version."""
 
     def _make_version(self, now: int, newest: Version, write: int) -> Version:
         return max(now, newest[TIME] + 1), write, self._peer
 
 
 class KeyValueNode10(KeyValueNode):
-    """Its hand-overs do not say which copies are contested."""
+    """The node of rules 10, whose hand-overs do not report which copies are contested."""
 
     make_replica: type[Replica] = Replica10
     make_coordinator: type[Coordinator] = Coordinator10

@@ -1,11 +1,13 @@
-"""The store of rules 6, as its differences from that of rules 7.
+"""The store under rules 6, written as overrides of the store of rules 7.
 
-Stored runs depend on every line.
+Do not change its behaviour, because stored runs must stay reproducible. It differs as follows:
 
-It has no hand-over: a new replica answers for the keys that it holds, and for all others once its
-fellow replicas have confirmed its digest.  That is safe only while a replica set changes by one
-peer at a time and no message is lost meanwhile.  A leaver says goodbye first.  All writers take
-turns, also those about to give up, and a promise ends with the record of its lease.
+- There is no hand-over. A new replica answers at once for the keys that it holds, and for other
+  keys once the other replicas have confirmed its digest. That is safe only if a replica set changes
+  by one peer at a time, and no message is lost meanwhile.
+- A leaving peer says goodbye before it passes on its copies.
+- All writers take turns with a lease, even those that are about to time out.
+- A promise ends when the record of its lease is deleted.
 """
 
 from collections.abc import Sequence
@@ -45,7 +47,10 @@ from ringscope.protocol.store.stabilisation import (
 
 
 class Replica6(Replica10):
-    """The version of a lease is its only promise."""
+    """The replica of rules 6, which has no separate promises.
+
+    It rejects a copy that is older than the version in the key's last lease.
+    """
 
     __slots__ = ()
 
@@ -55,7 +60,7 @@ class Replica6(Replica10):
     def on_request(
         self, source: int, request: QueryRequest, now: int, replicas: Incarnations
     ) -> Reply | None:
-        """Return the reply to a query; None: it waits for the lease of another writer."""
+        """Return the reply to a query, or None if it must wait for another writer's lease."""
         key, version, held = request.key, request.version, self.copies.get(request.key)
         kind = OPERATIONS[request.kind]
         if not kind.writes:
@@ -72,7 +77,7 @@ class Replica6(Replica10):
         return Reply(request.transaction, version, held)
 
     def newest_version(self, key: str) -> Version:
-        """Return the newest version stored or announced by a writer."""
+        """Return the newest version of `key` that is stored here or recorded in its lease."""
         held, lease = self.copies.get(key), self._leases.get(key)
         if held is None or lease is None:
             known = held or lease
@@ -92,12 +97,12 @@ class Replica6(Replica10):
 
 
 class Coordinator6(Coordinator8):
-    """Every reply counts, and a repair has no query of its own."""
+    """The coordinator of rules 6, which ignores incarnations and repairs without a second query."""
 
     __slots__ = ()
 
     def state_for_hash(self) -> object:
-        # The fields that rules 6 had, by the names that their hashes have.
+        # These are the fields of rules 6, under the names that stored hashes were computed with.
         names = "request", "quorum", "started", "told", "held", "goal", "writes"
         pending = self.pending.items()
         return self.due, {n: dict(zip(names, astuple(one), strict=False)) for n, one in pending}
@@ -129,29 +134,31 @@ class Coordinator6(Coordinator8):
 
 
 class Stabiliser6(Stabiliser9):
-    """Also decides when this peer may answer.
+    """The stabiliser of rules 6, which also decides when this peer may answer queries.
 
-    is_late: other peers used the store before this one started, so it lacks all their copies.
-    was_down: it had copies when it crashed, so it trusts only those written since.
+    Attributes:
+        is_late: Whether the store was in use before this peer started, so that it lacks copies.
+        was_down: Whether this peer had copies when it crashed. They may be outdated, so it relies
+            only on copies written since.
     """
 
     def __init__(self, peer: int, replica: Replica) -> None:
         super().__init__(peer, replica)
         self.is_late = False
-        #: By position of this peer: length of the range, counter-clockwise, in which it lacks
-        #: nothing.
+        #: For each ring position of this peer, the length of the range (counter-clockwise) in which
+        #: no copy is missing.
         self._complete_range: tuple[int, ...] = ()
-        #: Last tick in which its ranges grew.
+        #: The last tick in which this peer's ranges grew.
         self._lacking_since = 0
-        #: Replicas that have not confirmed yet, by set; when it is empty, no copy is missing.
+        #: The (replica set, peer) pairs that have yet to confirm that no copy is missing here.
         self._unconfirmed: dict[tuple[ReplicaSet, int], None] = {}
         self._confirm_at = 0
         self.was_down = False
-        #: Keys written since then: their newest copy is here.
+        #: The keys written since the ranges grew. This peer has their newest copies.
         self._written: set[str] = set()
 
     def state_for_hash(self) -> object:
-        """Return the state that `state_hash` covers."""
+        """Return the data that represents this object in the hash of a run's state."""
         rings = self.ring, self._offered_ring
         digests = list(self._digests.items()), self._digested_until
         due = self._offer_at, self._sweep_at, self._sweep_after, self._lacking_since
@@ -185,9 +192,9 @@ class Stabiliser6(Stabiliser9):
             send(source, Digest(digest.replicas, digest.value, digest.until))
 
     def can_answer(self, key: str, replicas: ReplicaSet) -> bool:
-        """Return whether this peer may reply to a query about `key` sent to `replicas`.
+        """Return whether this peer may reply to a query for `key` that was sent to `replicas`.
 
-        It may not if its ring names other replicas, or if a copy may still be missing here.
+        It may not if its ring has other replicas for the key, or if the copy may still be missing.
         """
         if self.ring is None or self.ring.replicas(key) != replicas:
             return False
@@ -201,14 +208,15 @@ class Stabiliser6(Stabiliser9):
         )
 
     def _find_missing(self, now: int, ring: Ring | None) -> None:
-        """Work out for which new ranges of `ring` copies are missing here."""
+        """Record which ranges of `ring` may lack copies, and which replicas must confirm them."""
         if ring is None:
             self.is_late = True
             return
         reach = ring.owned_ranges(self._peer)
         if self.ring is None:
             self._complete_range = (0,) * len(reach) if self.is_late else reach
-        elif not self._unconfirmed and len(self.ring.members) > 1:  # alone, none can confirm
+        # A peer that was alone had no other replica to confirm its ranges.
+        elif not self._unconfirmed and len(self.ring.members) > 1:
             self._complete_range, self.was_down = self.ring.owned_ranges(self._peer), False
         self._unconfirmed = {}
         if any(map(gt, reach, self._complete_range)):
@@ -221,10 +229,10 @@ class Stabiliser6(Stabiliser9):
         self._complete_range = tuple(map(min, reach, self._complete_range))
 
     def _request_confirmation(self, now: int, ring: Ring, send: SendMessage) -> None:
-        """Ask the replicas that have not confirmed to compare their digest with the one here.
+        """Send this peer's digest for comparison to each replica that has not confirmed it yet.
 
-        Digests leave out the writes of the last few ticks.  So right after joining, when they could
-        not confirm anything, they request offers of all copies instead.
+        Digests leave out the writes of the last few ticks, so they prove nothing right after a
+        join. In that case, the message requests an offer of all copies instead.
         """
         self._confirm_at, until = now + OFFER_RETRY_TICKS, now - UNDECIDED_TICKS
         is_early = until < self._lacking_since
@@ -234,7 +242,10 @@ class Stabiliser6(Stabiliser9):
 
 
 class KeyValueNode6(KeyValueNode7):
-    """Handles writes in their order of arrival, and confirms them whether or not it may answer."""
+    """The node of rules 6, which handles writes in their order of arrival.
+
+    It confirms a write even if it may not answer queries for that key yet.
+    """
 
     make_replica, make_coordinator, make_stabiliser = Replica6, Coordinator6, Stabiliser6
     stabiliser: Stabiliser6

@@ -1,10 +1,11 @@
-"""The store of rules 7, as its differences from that of rules 8.
+"""The store under rules 7, written as overrides of the store of rules 8.
 
-Stored runs depend on every line.
+Do not change its behaviour, because stored runs must stay reproducible. It differs as follows:
 
-It has no roster.  A quorum is at most the largest group that a peer has seen, and after an outage
-of the whole group it waits for all members that failed last, also for those that have left since.
-Hand-overs are not relayed, and only clients repair contested copies.
+- There is no roster. A quorum is capped at the largest group that a peer has seen.
+- After a total outage, it waits for all members that failed last, even those that have left since.
+- Hand-overs are not relayed.
+- Only client operations repair contested copies.
 """
 # ruff: noqa: D102 (the base classes say what these methods do)
 
@@ -21,7 +22,11 @@ from ringscope.protocol.store.rules8 import HandOver8, KeyValueNode8, Replica8
 
 
 class Replica7(Replica8):
-    """A promise that it is handed contests its copy, even if it has made that promise itself."""
+    """The replica of rules 7.
+
+    A handed-over promise makes an older copy contested, even if this replica already had the
+    promise.
+    """
 
     __slots__ = ()
 
@@ -31,7 +36,10 @@ class Replica7(Replica8):
 
 
 class HandOver7(HandOver8):
-    """saved: the newest member list from a disk that it has heard of, at first its own."""
+    """The hand-over of rules 7, which waits for all members that failed last.
+
+    `saved` is the newest member list from any disk that it has received. Initially it is its own.
+    """
 
     saved = SavedMembers()
 
@@ -66,7 +74,7 @@ class HandOver7(HandOver8):
 
 
 class KeyValueNode7(KeyValueNode8):
-    """Remembers the largest number of members that it has seen."""
+    """The node of rules 7, which caps quorums at the largest member list that it has seen."""
 
     make_replica: type[Replica] = Replica7
     make_hand_over = HandOver7

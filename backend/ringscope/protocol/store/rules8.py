@@ -1,12 +1,13 @@
-"""The store of rules 8, as its differences from that of rules 10.
+"""The store under rules 8, written as overrides of the store of rules 10.
 
-Stored runs depend on every line.
+Do not change its behaviour, because stored runs must stay reproducible. It differs as follows:
 
-It has no terms.  Instead, a peer that was left alone reads from the roster whether the others have
-been restarted since, which no real peer could.  A peer that the group went on without, and that has
-not removed the others, serves old copies when it is back.  A repair outbids a write that is on its
-way, which then times out.  Replicas that have granted their leases to different writers can stay
-out of step for long.
+- There are no terms. Instead, an isolated peer reads from the roster whether the others have been
+  restarted since, which no real peer could do.
+- If the group resumed without a peer that still lists the others, that peer serves old copies when
+  it is back.
+- A repair preempts a write that is in transit, and the write then times out.
+- Replicas that have granted their leases to different writers can keep doing so for a long time.
 """
 # ruff: noqa: D102 (the base classes say what these methods do)
 
@@ -46,7 +47,7 @@ _REMOVAL_TICKS = 2
 
 
 class Replica8(Replica10):
-    """Only leases make a query wait."""
+    """The replica of rules 8, where a query waits only for a lease, not for a write in transit."""
 
     shows_promises = False
 
@@ -60,7 +61,10 @@ class Replica8(Replica10):
 
 
 class Coordinator8(Coordinator10):
-    """Queries again as soon as one replica declines a repair, and never insists."""
+    """The coordinator of rules 8, which queries again as soon as one replica declines a repair.
+
+    It never sends an insisting query to end the leases of other writers.
+    """
 
     __slots__ = ()
 
@@ -72,7 +76,7 @@ class Coordinator8(Coordinator10):
 
 
 class PeerRoster8(PeerRoster):
-    """started: by peer, the tick in which it was last started."""
+    """The roster of rules 8, which also records in `started` the tick of each peer's last start."""
 
     def __init__(self, size: int, config: StoreConfig) -> None:
         super().__init__(size, config)
@@ -96,7 +100,11 @@ class PeerRoster8(PeerRoster):
 
 
 class OutageRecovery8(OutageRecovery):
-    """Keeps the views of others from round to round, and trusts those of wiped peers."""
+    """The outage recovery of rules 8.
+
+    It keeps other peers' views between rounds, and relies even on those of peers that lost their
+    disks.
+    """
 
     roster: PeerRoster8
 
@@ -104,7 +112,8 @@ class OutageRecovery8(OutageRecovery):
         self, peer: int, view: GroupView | None, roster: PeerRoster, patience: int
     ) -> None:
         super().__init__(peer, view or GroupView(), roster, patience)
-        #: If it has been left alone and not served since: the peers that it heard last, and when.
+        #: If this peer was isolated and has not served since: its last members, and the tick in
+        #: which it last heard from them.
         self._last_heard: tuple[tuple[int, ...], int] = (), 0
 
     def state_for_hash(self) -> object:
@@ -120,11 +129,11 @@ class OutageRecovery8(OutageRecovery):
             self._last_heard = (), 0
 
     def note_isolation(self, now: int, before: Ring) -> None:
-        """Note that this peer has removed so many of the ring `before` that it cannot serve."""
+        """Record that this peer has removed too many members of the ring `before` for a quorum."""
         self._last_heard = before.members, now - self.patience - _REMOVAL_TICKS
 
     def rivals(self, ring: Ring) -> list[int]:
-        """Return the peers that may have gone on without this one since it was left alone."""
+        """Return the absent peers that may have resumed without this peer while it was isolated."""
         peers, since = self._last_heard
         if not peers or len(absent := self.roster.peers - ring.listed) < self.roster.smallest_group:
             return []
@@ -145,7 +154,7 @@ class OutageRecovery8(OutageRecovery):
 
 
 class HandOver8(HandOver):
-    """A recovering peer asks all members again from time to time."""
+    """The hand-over of rules 8, where a recovering peer periodically contacts all members again."""
 
     recovery: OutageRecovery8
 
@@ -220,7 +229,7 @@ class HandOver8(HandOver):
 
 
 class KeyValueNode8(KeyValueNode10):
-    """Has the replica, the coordinator, the hand-over and the recovery of rules 8."""
+    """The node of rules 8, which is assembled from the parts in this module."""
 
     make_replica: type[Replica] = Replica8
     make_coordinator: type[Coordinator] = Coordinator8

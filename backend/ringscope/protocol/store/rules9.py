@@ -1,11 +1,11 @@
-"""The store of rules 9, as its differences from that of rules 10.
+"""The store under rules 9, written as overrides of the store of rules 10.
 
-Stored runs depend on every line.
+Do not change its behaviour, because stored runs must stay reproducible.
 
-A sponsor is not enough to admit a peer.  That also takes a quorum of *witnesses*: peers that would
-have heard of a later term.  So a peer that is left alone never goes on with a newcomer or an empty
-disk, not even if the others have really crashed.  Nor does it after an outage, once any peer has
-left or been forgotten.
+Here a sponsor is not enough to admit a peer. It also takes a quorum of *witnesses*, which are peers
+that would have received any later term. So an isolated peer never resumes together with a newcomer
+or a peer with an empty disk, even if the others have really crashed. Neither does it resume after
+an outage, once any peer has left or been forgotten.
 """
 # ruff: noqa: D102 (the base classes say what these methods do)
 
@@ -21,7 +21,10 @@ from ringscope.protocol.store.stabilisation import Stabiliser
 
 
 class Stabiliser9(Stabiliser):
-    """In the tick in which its ring changes, it may drop a copy on the word of the old replicas."""
+    """The stabiliser of rules 9 and earlier, which can drop a copy too early.
+
+    In the tick in which its ring changes, it still accepts confirmations from the old replicas.
+    """
 
     _are_offers_current = True
 
@@ -29,7 +32,10 @@ class Stabiliser9(Stabiliser):
 
 
 class OutageRecovery9(OutageRecovery):
-    """A peer may have a sponsor, and still have to recover as after an outage."""
+    """The outage recovery of rules 9, where admission needs a sponsor and a quorum of witnesses.
+
+    A peer with too few witnesses must recover as after an outage, even if it has a sponsor.
+    """
 
     def __init__(
         self, peer: int, view: GroupView | None, roster: PeerRoster, patience: int
@@ -48,7 +54,7 @@ class OutageRecovery9(OutageRecovery):
         self._witnesses, self._has_sponsor = set(), False
 
     def count(self, peer: int, view: GroupView | None, is_sponsor: bool) -> bool:
-        """Record the reply of `peer`, as in `hear`; return whether this peer is admitted now."""
+        """Record the `view` in a reply from `peer`. Return whether this peer is now admitted."""
         if view is None or was_admitted(view):
             self._witnesses.add(peer)
         self._has_sponsor |= is_sponsor
@@ -71,7 +77,7 @@ class OutageRecovery9(OutageRecovery):
 
 
 class HandOver9(HandOver):
-    """Asks for witnesses."""
+    """The hand-over of rules 9, where admission also takes replies from a quorum of witnesses."""
 
     recovery: OutageRecovery9
 
@@ -82,7 +88,7 @@ class HandOver9(HandOver):
 
 
 class KeyValueNode9(KeyValueNode10):
-    """Has the stabiliser, the hand-over and the recovery of rules 9."""
+    """The node of rules 9, which is assembled from the parts in this module."""
 
     make_stabiliser: type[Stabiliser] = Stabiliser9
     make_hand_over: type[HandOver] = HandOver9

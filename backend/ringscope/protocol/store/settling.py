@@ -1,7 +1,8 @@
-"""Settling: replicas repair contested copies by themselves, once their writers are gone.
+"""Background repair of contested copies, which replicas start when no writer has come for a while.
 
-A contested copy counts for no quorum until it is written again, which takes a read two further
-rounds.  With a short timeout no read would ever get that far.
+A copy is contested if it was stored although a promise rejects it. It does not count towards a
+quorum until it is written again. That costs a read two extra rounds, so with a short timeout no
+read would ever finish the repair.
 """
 
 from collections.abc import Iterator
@@ -16,29 +17,34 @@ from ringscope.protocol.store.messages import (
 )
 from ringscope.protocol.store.replica import Replica
 
-#: Ticks that the primary leaves a contested copy to its writers, and each further replica longer.
+#: The primary waits `SETTLE_TICKS` for a writer before it repairs a contested copy. Each further
+#: replica waits `STAGGER_TICKS` longer than the one before it.
 SETTLE_TICKS, STAGGER_TICKS = 20, 7
 
 
 class Settler:
-    """Finds the contested copies of one peer for which no writer has come for a while."""
+    """Schedules repairs for one peer's contested copies, if no writer replaces them in time."""
 
     def __init__(self, peer: int, replica: Replica) -> None:
         self._peer, self._replica = peer, replica
-        #: By key: the newest version that was announced, and when to repair unless another one is.
+        #: For each key, its newest stored or promised version, and the tick of its repair. A newer
+        #: version restarts the wait.
         self._watched: dict[str, tuple[Version, int]] = {}
 
     def state_for_hash(self) -> object:
-        """Return the state that `state_hash` covers."""
+        """Return the data that represents this object in the hash of a run's state."""
         return self._watched
 
     @property
     def due(self) -> int:
-        """The tick of the next repair."""
+        """The tick of the next scheduled repair, or `NEVER`."""
         return min((tick for _, tick in self._watched.values()), default=NEVER)
 
     def repairs(self, now: int, ring: Ring) -> Iterator[QueryRequest]:
-        """Yield the queries of the repairs that are due, each in the name of the copy's write."""
+        """Update the schedule, and yield a query for each repair that is due.
+
+        Each query uses the transaction number of the write that left the contested copy.
+        """
         replica, before, self._watched = self._replica, self._watched, {}
         for key in sorted(replica.contested):
             replicas, newest = ring.replicas(key), replica.newest_version(key)

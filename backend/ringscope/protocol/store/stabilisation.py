@@ -1,24 +1,24 @@
-"""Stabilisation: moves and compares copies until each replica set has the newest ones.
+"""Stabilisation, which moves and compares copies until every replica has the newest ones.
 
-The ring decides which peer offers a key to which:
+When its ring changes, a peer *offers* all its copies:
 
-- the primary offers it to the other replicas,
-- another replica offers it to the primary only,
-- a peer that no longer belongs to the replica set offers it to the whole set, and drops its copy
-  only after each of them has confirmed one at least as new.
+- The primary offers a key to the other replicas.
+- Any other replica offers it only to the primary.
+- A peer that is no longer a replica offers it to the whole replica set. It drops its copy only
+  after all of them have confirmed a copy that is at least as new.
 
-When its ring changes, a peer offers all its copies in that way.  Message loss can leave replicas
-different without a change of the ring.  So after each change, and then at growing intervals, a
-primary and the other replicas compare one digest over all keys that they share (anti-entropy as in
-Dynamo, section 4.7, with one flat digest in place of a Merkle tree), and exchange offers only if
-the digests differ.
+An offer carries versions, not values. The receiver replies with the versions that it has, and
+requests each missing copy from the first peer that offered it. A receiver does not request keys
+that it is not a replica of. So if two peers have different rings, the offer is repeated until they
+agree.
 
-An offer carries versions, not values.  The receiver replies with the versions it has and requests
-the copies it lacks, each from the first peer that offered it.  Peers may disagree about the ring: a
-receiver ignores keys outside its own replica sets, and the offer is repeated until the views agree.
-All messages are idempotent, and none belongs to a client operation.
+Lost messages can make replicas differ even if the ring does not change. So after each change, and
+then at growing intervals, the primary and the other replicas compare a *digest* of all keys that
+they share. They exchange offers only if the digests differ. This is anti-entropy as in Dynamo
+(section 4.7), with one flat digest instead of a Merkle tree.
 
-When a new replica may answer clients is decided by `hand_over`.
+All these messages are idempotent, and none belongs to a client operation. It is `hand_over`, not
+this module, that decides when a new replica may answer clients.
 """
 
 from collections import defaultdict
@@ -43,22 +43,24 @@ from ringscope.protocol.store.messages import (
 )
 from ringscope.protocol.store.replica import Replica
 
-#: Ticks until an unanswered offer is repeated; offer, reply, transfer and reply take four.
+#: Ticks until an unanswered offer is repeated. Offer, reply, transfer and reply take four ticks.
 OFFER_RETRY_TICKS = 5
 #: Ticks in which a write reaches its replicas if no message is lost.
 UNDECIDED_TICKS = 5
 #: Ticks from a change to the first comparison of digests.
 SWEEP_TICKS = 20
-#: The interval doubles with each comparison, up to this.
+#: The interval between comparisons doubles each time, up to this number of ticks.
 RAREST_SWEEP_TICKS = 160
 
 
 class Stabiliser:
-    """Moves the copies of one peer to their replica sets.
+    """Sends one peer's copies to the replicas that lack them, and drops those that have moved away.
 
-    ring: the ring of this peer's member list, None while it is no member; set by `set_ring`.
-    round: last tick in which a leaver sent copies.  Confirmations from before are void: one of them
-    may be the leaver's, and would let this peer drop the last copy.
+    Attributes:
+        ring: This peer's current ring, or None while the peer is not a member.
+        round: The last tick in which a leaving peer sent copies here. Earlier confirmations are
+            ignored. One of them may be from the leaving peer, and would let this peer drop the last
+            copy.
     """
 
     __slots__ = (
@@ -81,9 +83,9 @@ class Stabiliser:
         self.round = 0
         self._peer = peer
         self._replica = replica
-        #: By key: peers that have not confirmed a copy at least as new as the one here.
+        #: For each key, the peers that have not confirmed a copy at least as new as the local one.
         self._missing: dict[str, tuple[int, ...]] = {}
-        #: By key: tick of the last request for its copy.
+        #: For each key, the tick in which this peer last requested its copy.
         self._requested: dict[str, int] = {}
         self._digests: dict[ReplicaSet, int] = {}
         self._digested_until = -1
@@ -93,26 +95,27 @@ class Stabiliser:
         self._offer_at = 0
 
     def state_for_hash(self) -> object:
-        """Return the state that `state_hash` covers."""
+        """Return the data that represents this object in the hash of a run's state."""
         digests = list(self._digests.items()), self._digested_until
         due = self._offer_at, self._sweep_at, self._sweep_after, self.round
         return self.ring, self._offered_ring, self._missing, self._requested, digests, due
 
     @property
     def is_idle(self) -> bool:
-        """Whether all copies are confirmed where this peer's ring places them."""
+        """Whether every copy that this peer has offered has been confirmed."""
         return not self._missing
 
     def set_ring(self, now: int, ring: Ring | None) -> None:
-        """Replace the ring; None: this peer is no member any more."""
+        """Replace the ring. None means that this peer is no longer a member."""
         self.ring = ring
         if ring == self._offered_ring:
-            self._offered_ring = ring  # the same object, so that `run_due` need not compare them
+            # Use the same object, so that `run_due` can compare by identity.
+            self._offered_ring = ring
         elif ring is not None and not self._replica.copies:
             self._offer_all(now, ring)
 
     def run_due(self, now: int, send: SendMessage) -> int:
-        """Send the offers and digests that are due; return the tick of the next ones."""
+        """Send the offers and digests that are due. Return the tick in which more are due."""
         if self.ring is None:
             return NEVER
         if self.ring is not self._offered_ring:
@@ -135,12 +138,12 @@ class Stabiliser:
         return tuple(one for one in self._replica.copies.items() if key_position(one[0]) in ranges)
 
     def on_write(self, key: str) -> None:
-        """Record a write to `key`; if this peer is no replica of it, offer it to those that are."""
+        """Schedule an offer of the newly written `key` to its replicas, unless this peer is one."""
         if self.ring is not None and self._peer not in self.ring.replicas(key):
             self._missing[key] = self.ring.replicas(key)
 
     def on_digest(self, source: int, digest: Digest, send: SendMessage) -> None:
-        """Compare a digest with the own one; if they differ, both peers offer their copies."""
+        """Compare a received digest with this peer's. If they differ, both offer their copies."""
         replicas = digest.replicas
         if self.ring is None or replicas not in self.ring.replica_sets(self._peer):
             return
@@ -155,10 +158,13 @@ class Stabiliser:
                 self._offer(key, [source])
 
     def _on_equal_digest(self, source: int, digest: Digest, send: SendMessage) -> None:
-        """Do nothing: only rules 6 take it as a confirmation."""
+        """Do nothing. Rules 6 override this hook to treat an equal digest as a confirmation."""
 
     def on_offer(self, source: int, offer: Offer, now: int, send: SendMessage) -> None:
-        """Reply with the versions at least as new as those offered, and the keys to transfer."""
+        """Reply to an offer: confirm the keys that are up to date here, and request the others.
+
+        Only keys that this peer is a replica of are requested.
+        """
         held: list[tuple[str, Version]] = []
         wanted: list[str] = []
         copies = self._replica.copies
@@ -172,7 +178,11 @@ class Stabiliser:
             send(source, OfferReply(tuple(held), tuple(wanted), offer.round))
 
     def on_offer_reply(self, source: int, reply: OfferReply, send: SendMessage) -> list[str]:
-        """Record the versions of `source` and send the copies it wants; return the keys dropped."""
+        """Record the confirmations from `source`, and send the copies that it requests.
+
+        Returns the keys that this peer has dropped, because it is no longer their replica and all
+        their replicas have confirmed them.
+        """
         copies, missing = self._replica.copies, self._missing
         dropped: list[str] = []
         for key, version in reply.held if reply.round == self.round else ():
@@ -193,17 +203,21 @@ class Stabiliser:
 
     @property
     def _are_offers_current(self) -> bool:
-        """Whether `_missing` is about the present ring, which it is not in the tick of a change.
+        """Whether `_missing` refers to the current ring. It does not in the tick of a change.
 
-        Say peers 2 and 5 are the replicas of a key and confirm each other's copies, just when six
-        newcomers take the key from them.  Neither confirmation says that a newcomer has it.
+        Suppose peers 2 and 5 are the replicas of a key and confirm each other's copies, just when
+        six newcomers take the key from them. Neither confirmation shows that a newcomer has it.
         """
         return self.ring is self._offered_ring
 
     def on_transfer(
         self, source: int, transfer: Transfer, now: int, send: SendMessage
     ) -> list[tuple[str, Copy]]:
-        """Store the copies that are newer and belong here, and return them."""
+        """Store and return the transferred copies that are newer than the local ones.
+
+        A key is ignored if this peer neither is its replica nor has a copy. The others are
+        confirmed to `source`.
+        """
         adopted: list[tuple[str, Copy]] = []
         held: list[tuple[str, Version]] = []
         for key, copy in transfer.copies:
@@ -222,7 +236,7 @@ class Stabiliser:
     # --- offers -----------------------------------------------------------------------------
 
     def _offer_all(self, now: int, ring: Ring) -> None:
-        """Offer all copies after a change of the ring."""
+        """Schedule an offer of every copy and reset the digests, after a change of the ring."""
         self._offered_ring = ring
         self._digests = {}
         self._digested_until = -1
@@ -237,7 +251,7 @@ class Stabiliser:
                 self._missing[key] = peers
 
     def _receivers(self, replicas: ReplicaSet) -> tuple[int, ...]:
-        """Return the peers that this one offers keys of `replicas` to; see the module's rules."""
+        """Return the peers to which this peer offers a key with the replica set `replicas`."""
         if self._peer not in replicas:
             return replicas
         return replicas[1:] if replicas[0] == self._peer else replicas[:1]
@@ -250,7 +264,7 @@ class Stabiliser:
             self._missing[key] = waiting + more
 
     def _offers(self) -> list[tuple[int, list[tuple[str, Version]]]]:
-        """Return the unconfirmed keys with their versions by receiver, in peer order."""
+        """Return each receiver with its unconfirmed (key, version) pairs, ordered by receiver."""
         copies = self._replica.copies
         offers: dict[int, list[tuple[str, Version]]] = defaultdict(list)
         for key, peers in self._missing.items():
@@ -263,7 +277,10 @@ class Stabiliser:
         return self.ring is not None and self._peer in self.ring.replicas(key)
 
     def _may_request(self, key: str, now: int) -> bool:
-        """Return whether to request the copy of `key` now: at most once per `OFFER_RETRY_TICKS`."""
+        """Return whether `key` may be requested now, and if so, record the request.
+
+        Each key is requested at most once per `OFFER_RETRY_TICKS`.
+        """
         if now - self._requested.get(key, -OFFER_RETRY_TICKS) < OFFER_RETRY_TICKS:
             return False
         self._requested[key] = now
@@ -278,24 +295,24 @@ class Stabiliser:
     # --- digests ----------------------------------------------------------------------------
 
     def _sweep(self, now: int, ring: Ring, send: SendMessage) -> None:
-        """Send the digest of each replica set to the peers that get its offers."""
+        """Send the digest of each of this peer's replica sets, and schedule the next comparison."""
         until = now - UNDECIDED_TICKS
         for replicas in ring.replica_sets(self._peer):
             value = self._digest(ring, replicas, until)
             if value:
                 for peer in self._receivers(replicas):
                     send(peer, Digest(replicas, value, until))
-        if self._replica.changed:  # too recent for this digest: compare again soon
+        if self._replica.changed:  # Some changes were too recent, so compare again soon.
             self._sweep_after = SWEEP_TICKS
         self._sweep_at = now + self._sweep_after
         self._sweep_after = min(2 * self._sweep_after, RAREST_SWEEP_TICKS)
 
     def _digest(self, ring: Ring, replicas: ReplicaSet, until: int) -> int:
-        """Return the digest of all copies for `replicas` as of tick `until`; 0: none.
+        """Return a hash of the local copies for `replicas` as of tick `until`, or 0 without copies.
 
-        It is the sum of version times position over the keys; positions are hashes, so different
-        states practically never collide.  Writes of the `UNDECIDED_TICKS` after `until` may still
-        be in flight, so they are left out.
+        It is the sum of version times ring position over all keys. Positions are hashes, so
+        different states practically never collide. Writes from the `UNDECIDED_TICKS` after `until`
+        may still be in transit, and are left out.
         """
         if self._replica.changed and until > self._digested_until:
             self._digested_until = until
@@ -303,7 +320,7 @@ class Stabiliser:
         return self._digests.get(replicas, 0)
 
     def _digest_changes(self, ring: Ring, until: int) -> dict[str, Version | None]:
-        """Update the digests to tick `until`; return the changes that are too recent for it."""
+        """Update the digests to tick `until`. Return the changes that are too recent to include."""
         digests, copies = self._digests, self._replica.copies
         recent: dict[str, Version | None] = {}
         for key, before in self._replica.changed.items():
