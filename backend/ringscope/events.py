@@ -110,8 +110,8 @@ class Interruption(msgspec.Struct, frozen=True, gc=False):
         """The moment of the crash in words: `after sending 'vote' to peer 2 and before …`."""
         done = f"after sending '{self.kind}' to {peer_set(self.told)}" if self.told else ""
         done = done if self.kind else "after answering a client"
-        what = "it" if self.told and self.unsent == self.kind else f"'{self.unsent}'"
-        left = [f"sending {what} to {peer_set(self.untold)}"] if self.untold else []
+        message = "it" if self.told and self.unsent == self.kind else f"'{self.unsent}'"
+        left = [f"sending {message} to {peer_set(self.untold)}"] if self.untold else []
         if self.unwritten:
             left.append(f"writing {join_words(self.unwritten, 3)} to its disk")
         undone = f"before {' or '.join(left) or f'the rest of {self.handler}'}"
@@ -508,7 +508,9 @@ class NodeFailed(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
             crash = f"The thread {self.handler} of peer {self.peer} died of it at tick {self.tick}."
         if self.limit:
             crash = f"Ringscope stopped all peers at tick {self.tick}."
-        callers = ", from ".join(f"{one.function} ({one.file}:{one.line})" for one in self.callers)
+        callers = ", from ".join(
+            f"{call.function} ({call.file}:{call.line})" for call in self.callers
+        )
         called = f" {self.handler} was called from {callers}." if callers else ""
         return f"{self.file}:{self.line}: {error} {crash}{called}"
 
@@ -522,12 +524,12 @@ class InvariantViolated(Event, frozen=True, gc=False, tag=True):
     @property
     def text(self) -> str:
         """A sentence that describes the violation."""
-        what = (
+        predicate = (
             f"failed at tick {self.tick}: {self.error}"
             if self.error
             else f"is false at tick {self.tick}"
         )
-        return f"“{self.invariant.removesuffix('.')}” {what}."
+        return f"“{self.invariant.removesuffix('.')}” {predicate}."
 
 
 class EventuallyChanged(Event, frozen=True, gc=False, tag=True):

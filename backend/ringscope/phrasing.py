@@ -29,7 +29,7 @@ def join_words(things: Iterable[object], most: int | None = None, last: str = "a
 
 def quoted(sentences: Iterable[str]) -> str:
     """Put each sentence in quotation marks, without its full stop, and join them into a list."""
-    return join_words([f"“{one.removesuffix('.')}”" for one in sentences])
+    return join_words([f"“{sentence.removesuffix('.')}”" for sentence in sentences])
 
 
 def quote_names(*names: str | None) -> str:
@@ -46,12 +46,12 @@ def number_word(n: int) -> str:
     return _NUMBERS[n] if 0 <= n < len(_NUMBERS) else f"{n:,}"
 
 
-def count(n: int, one: str, many: str = "") -> str:
+def count(n: int, noun: str, many: str = "") -> str:
     """Return `n` with a noun, such as `one copy` or `two copies`. Numbers up to ten are words.
 
     `many` is the plural. It defaults to the singular with an "s".
     """
-    return f"{number_word(n)} {one if n == 1 else many or f'{one}s'}"
+    return f"{number_word(n)} {noun if n == 1 else many or f'{noun}s'}"
 
 
 def pluralize(n: float, noun: str) -> str:
@@ -165,13 +165,13 @@ def escape_unprintable(text: str) -> str:
     if text.isprintable():
         return text
     return "".join(
-        sign if sign.isprintable() else sign.encode("unicode_escape").decode() for sign in text
+        char if char.isprintable() else char.encode("unicode_escape").decode() for char in text
     )
 
 
 def blank_unprintable(text: str) -> str:
     """Replace each unprintable character in `text` with a space, and strip trailing spaces."""
-    return "".join(sign if sign.isprintable() else " " for sign in text).rstrip()
+    return "".join(char if char.isprintable() else " " for char in text).rstrip()
 
 
 def pre_html(text: str) -> str:

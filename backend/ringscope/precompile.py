@@ -27,7 +27,9 @@ def usual_calls() -> list[KernelCall]:
     These are the calls that Python makes in runs of fewer than 32,000 ticks.
     """
     return [
-        KernelCall(one, signature) for one, signature in _signatures() if isinstance(one, Kernel)
+        KernelCall(function, signature)
+        for function, signature in _signatures()
+        if isinstance(function, Kernel)
     ]
 
 

@@ -70,12 +70,12 @@ def is_solution(path: Path) -> bool:
     if path.suffix.lower() == ".zip":
         return True
     with suppress(OSError, ValueError):
-        return path.is_dir() and any(any(_below(path, one)) for one in (*CPP_FILES, _IN_C))
+        return path.is_dir() and any(any(_below(path, name)) for name in (*CPP_FILES, _IN_C))
     return False
 
 
 def _below(folder: Path, name: str) -> Iterator[Path]:
-    return (one for depth in range(3) for one in folder.glob(f"{'*/' * depth}{name}"))
+    return (match for depth in range(3) for match in folder.glob(f"{'*/' * depth}{name}"))
 
 
 def solutions_among(paths: Iterable[str], needs_mp1: bool = True) -> list[list[str]]:
@@ -89,16 +89,16 @@ def solutions_among(paths: Iterable[str], needs_mp1: bool = True) -> list[list[s
         Two sorted lists: the MP1 folders and the MP2 folders. Each has only the shallowest matches.
     """
     files = {*map(PurePosixPath, paths)}
-    homes = {one.parent for one in files if one.name == CPP_MAIN}
-    homes = {one for one in homes if homes.isdisjoint(one.parents)}
-    stores = {one.parent for one in files if one.name == CPP_STORE}
+    homes = {file.parent for file in files if file.name == CPP_MAIN}
+    homes = {home for home in homes if homes.isdisjoint(home.parents)}
+    stores = {file.parent for file in files if file.name == CPP_STORE}
     if homes.isdisjoint(stores) and not (needs_mp1 and homes):
         homes |= stores
     found = []
     for has_store in False, True:
-        own = [one for one in homes if (one in stores) == has_store]
-        depth = min((len(one.parts) for one in own), default=0)
-        found.append(sorted("/".join(one.parts) for one in own if len(one.parts) == depth))
+        matches = [home for home in homes if (home in stores) == has_store]
+        depth = min((len(home.parts) for home in matches), default=0)
+        found.append(sorted("/".join(home.parts) for home in matches if len(home.parts) == depth))
     return found
 
 
@@ -108,10 +108,10 @@ def assignments_in(path: Path, needs_mp1: bool = True) -> list[Path]:
     If `needs_mp1` is true, the MP2 folder must also have its own `MP1Node.cpp`.
     """
     with suppress(OSError, ValueError):
-        files = (one for name in CPP_FILES for one in _below(path, name))
-        found = solutions_among((one.relative_to(path).as_posix() for one in files), needs_mp1)
+        files = (file for name in CPP_FILES for file in _below(path, name))
+        found = solutions_among((file.relative_to(path).as_posix() for file in files), needs_mp1)
         if [*map(len, found)] == [1, 1]:
-            return [path / one for [one] in found]
+            return [path / folder for [folder] in found]
     return [path]
 
 
@@ -137,7 +137,9 @@ class Named(NamedTuple):
         found = assignments_in(self.path, has_mp1)
         if len(found) == 1:
             return [self]
-        return [look_up(one)._replace(remark=self.remark) for one in found[0 if has_mp1 else 1 :]]
+        return [
+            look_up(folder)._replace(remark=self.remark) for folder in found[0 if has_mp1 else 1 :]
+        ]
 
 
 def look_up(given: PathLike[str] | str) -> Named:
@@ -151,11 +153,11 @@ def look_up(given: PathLike[str] | str) -> Named:
     if not isinstance(given, str) and (found := _find_shipped_for_path(path)):
         return found
     word = given if isinstance(given, str) and not given.startswith("-") else _word_for(path)
-    if word == path.name and (ours := (shipped_nodes() | shipped()).get(word)):
-        return _own_or_ours(word, ours)
+    if word == path.name and (shipped_file := (shipped_nodes() | shipped()).get(word)):
+        return _own_or_ours(word, shipped_file)
     if (path.suffix in _CPP_ENDINGS or path.name == "Makefile") and path.is_file():
         folders = path.absolute().parents[:2]  # A header may be in a subfolder.
-        path = next((one.resolve() for one in folders if _has_sources(one)), path)
+        path = next((folder.resolve() for folder in folders if _has_sources(folder)), path)
     # Resolve "." and "..", because a C++ solution is named after its folder.
     elif word and path.name in ("", "..") and is_solution(path):
         path = path.resolve()
@@ -177,35 +179,43 @@ def _find_shipped_for_path(path: Path) -> Named | None:
     Returns None if no shipped file has that name, or if the path is the user's own.
     """
     word = str(path)
-    ours = (shipped_nodes() | shipped()).get(word) if word == path.name == path.stem else None
-    if ours is None or path.is_file() or is_solution(path):
+    shipped_file = (
+        (shipped_nodes() | shipped()).get(word) if word == path.name == path.stem else None
+    )
+    if shipped_file is None or path.is_file() or is_solution(path):
         return None
-    if path.is_dir() and is_node_file(ours):
+    if path.is_dir() and is_node_file(shipped_file):
         return None  # A student's unfinished folder must not get the points of our example.
-    found = _own_or_ours(word, ours)
+    found = _own_or_ours(word, shipped_file)
     remark = f"There is no file {word}, so the one that comes with Ringscope is used."
     return found._replace(remark=found.remark or remark)
 
 
-def _own_or_ours(word: str, ours: Path) -> Named:
+def _own_or_ours(word: str, shipped_file: Path) -> Named:
     """Resolve `word` to the user's own file or solution if there is one, or else to `shipped_file`.
 
     For example, a student's folder `store` must not be mistaken for the shipped example.
     """
-    plain, file = Path(word), Path(ours.name)
-    has_file = file.is_file() and not file.samefile(ours)
-    that = f"the {'example' if is_node_file(ours) else 'scenario'} that comes with Ringscope"
-    for own, is_meant in (
+    plain, file = Path(word), Path(shipped_file.name)
+    has_file = file.is_file() and not file.samefile(shipped_file)
+    description = (
+        f"the {'example' if is_node_file(shipped_file) else 'scenario'} that comes with Ringscope"
+    )
+    for candidate, is_meant in (
         (plain, plain.is_file()),
         (file, has_file and is_node_file(file)),
         (plain, is_solution(plain)),
     ):
         if is_meant:
-            return Named(own, _word_for(own), f"{word} is your {_word_for(own)}, not {that}.")
+            return Named(
+                candidate,
+                _word_for(candidate),
+                f"{word} is your {_word_for(candidate)}, not {description}.",
+            )
     if has_file or plain.is_dir():
         other = _word_for(file if has_file else plain)
-        return Named(ours, word, f"{word} is {that}; for your own, write {other}")
-    return Named(ours, word)
+        return Named(shipped_file, word, f"{word} is {description}; for your own, write {other}")
+    return Named(shipped_file, word)
 
 
 def _word_for(path: Path) -> str:
@@ -215,8 +225,8 @@ def _word_for(path: Path) -> str:
 
 
 def _has_sources(folder: Path) -> bool:
-    places = (folder, folder / "src")
-    return any((one / name).exists() for one in places for name in (*CPP_FILES, _IN_C))
+    homes = (folder, folder / "src")
+    return any((home / name).exists() for home in homes for name in (*CPP_FILES, _IN_C))
 
 
 def _course_first(name: str) -> tuple[int, str]:

@@ -8,12 +8,12 @@ from types import FunctionType
 from typing import Any
 
 
-def own_members(cls: type, *ours: type) -> dict[str, Any]:
+def own_members(cls: type, *library_bases: type) -> dict[str, Any]:
     """Return the methods and attributes that the user defined in `cls` and its bases, by name.
 
     The base classes in `library_bases` are skipped. So are dunder names, except for `__init__`.
     """
-    bases = [base for base in reversed(cls.__mro__) if base not in (object, *ours)]
+    bases = [base for base in reversed(cls.__mro__) if base not in (object, *library_bases)]
     found = {name: value for base in bases for name, value in vars(base).items()}
     return {name: value for name, value in found.items() if name[:2] != "__" or name == "__init__"}
 

@@ -57,7 +57,7 @@ class KindEffects:
         """Deactivate the effects of `faults`, which are compared by identity."""
         ended = {*map(id, faults)}
         for kind, effects in [*self.by_kind.items()]:
-            self.by_kind[kind] = [one for one in effects if id(one[0]) not in ended]
+            self.by_kind[kind] = [entry for entry in effects if id(entry[0]) not in ended]
             if not self.by_kind[kind]:
                 del self.by_kind[kind]
         for fault in faults:
@@ -71,7 +71,9 @@ class KindEffects:
         """
         for envelope in envelopes if self.by_kind else ():
             if envelope[2].kind in self.by_kind:
-                return self.hits(now, [(one, to, what.kind) for one, to, what in envelopes])
+                return self.hits(
+                    now, [(source, to, message.kind) for source, to, message in envelopes]
+                )
         return {}
 
     def hits(self, now: int, messages: Iterable[tuple[int, int, str]]) -> Hits:
@@ -81,13 +83,13 @@ class KindEffects:
         single-message faults, so make it only once for each layer and tick.
         """
         found: dict[int, list[Hit]] = {}
-        alike: dict[tuple[int, int, str], int] = {}
+        last_draw: dict[tuple[int, int, str], int] = {}
         for number, message in enumerate(messages):
             source, target, kind = message
             if source == target or kind not in self.by_kind:
                 continue
             # Each message uses two random draws: one for the probability and one for the delay.
-            place = alike[message] = alike.get(message, -2) + 2
+            draw_index = last_draw[message] = last_draw.get(message, -2) + 2
             link = (source << 16) ^ target
             for fault, key, effect in self.by_kind[kind]:
                 if effect.links and not effect.links.connects(source, target):
@@ -95,11 +97,11 @@ class KindEffects:
                 if effect.only and not self._is_the_one(fault, effect.only):
                     continue
                 chance = effect.probability * _CERTAIN
-                if chance < _CERTAIN and draw_below(_CERTAIN, key, now, link, place) >= chance:
+                if chance < _CERTAIN and draw_below(_CERTAIN, key, now, link, draw_index) >= chance:
                     continue
                 ticks, most = effect.late
                 if most > ticks:
-                    ticks += draw_below(most - ticks + 1, key, now, link, place + 1)
+                    ticks += draw_below(most - ticks + 1, key, now, link, draw_index + 1)
                 found.setdefault(number, []).append(Hit(fault, effect, ticks))
         return found
 
@@ -117,24 +119,24 @@ def apply_hits(hits: Hits, fates: Fates, sent: Messages) -> tuple[Fates, Message
     Any new copies are appended at the end. The arguments are not modified.
     """
     messages, outcomes = sent.T.tolist(), fates.tolist()
-    for place in range(len(messages)):
-        message = messages[place]
-        if not (met := hits.get(message[ORIGINAL])) or outcomes[place] in (LOST, CUT):
+    for index in range(len(messages)):
+        message = messages[index]
+        if not (own_hits := hits.get(message[ORIGINAL])) or outcomes[index] in (LOST, CUT):
             continue
-        if any(hit.effect.fate for hit in met):
-            outcomes[place], message[ANNOUNCED] = LOST, 0
+        if any(hit.effect.fate for hit in own_hits):
+            outcomes[index], message[ANNOUNCED] = LOST, 0
             continue
-        for hit in met:
+        for hit in own_hits:
             if hit.ticks and not hit.effect.copies:
-                outcomes[place] = HELD
+                outcomes[index] = HELD
                 _postpone(message, hit.ticks)
-        for hit in met:
-            if hit.effect.copies and place == message[ORIGINAL]:
+        for hit in own_hits:
+            if hit.effect.copies and index == message[ORIGINAL]:
                 copy = message.copy()
                 copy[NUMBER] = len(messages)
                 _postpone(copy, hit.ticks)
                 messages.append(copy)
-                outcomes.append(HELD if hit.ticks or outcomes[place] else IN_FLIGHT)
+                outcomes.append(HELD if hit.ticks or outcomes[index] else IN_FLIGHT)
     return np.array(outcomes, np.int8), np.array(messages, np.int64).T
 
 

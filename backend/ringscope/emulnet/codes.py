@@ -36,5 +36,5 @@ def copy_into(target: NDArray[np.integer], source: NDArray[np.integer]) -> None:
     Kernels use this instead of assigning an array to a slice or row, because numba takes seconds to
     compile the error message for such an assignment.
     """
-    for place in range(len(source)):
-        target[place] = source[place]
+    for index in range(len(source)):
+        target[index] = source[index]

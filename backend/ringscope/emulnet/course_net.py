@@ -65,7 +65,9 @@ class CourseNet(EmulNet):
         queue, sent = self.membership, self.gossip_sent
         if not queue.needs_delivery(resting):
             fates = zip(sent, queue.fates.tolist(), strict=True) if queue.lost else None
-            return None, [one for one, fate in fates if fate == IN_FLIGHT] if fates else sent
+            if fates:
+                return None, [envelope for envelope, fate in fates if fate == IN_FLIGHT]
+            return None, sent
         self._gossip[now - 1] = sent
         arrival = self.deliver_membership(now, resting)
         taken = zip(*arrival.delivered[[SENT, ORIGINAL]].tolist(), strict=True)
@@ -80,7 +82,7 @@ class CourseNet(EmulNet):
         is ordered by `as_fetched`. `resting` marks the peers that skip this tick.
         """
         if self._delivered:
-            arriving = [one for one in arriving if not self._is_delivered(one)]
+            arriving = [envelope for envelope in arriving if not self._is_delivered(envelope)]
         self._early = []
         if not (posted := self._posted):
             return self.as_fetched(arriving)
@@ -111,14 +113,14 @@ class CourseNet(EmulNet):
         if len(arriving) < 3 or not self.fetching:
             return arriving
         array, fetched = [*range(len(arriving))], list[int]()
-        places, by_target = array.copy(), defaultdict[int, list[int]](list)
+        indexes, by_target = array.copy(), defaultdict[int, list[int]](list)
         for number, envelope in enumerate(arriving):
             by_target[envelope[1]].append(number)
         for peer in filter(by_target.__contains__, self.fetching):
-            fetched += (own := sorted(by_target[peer], key=places.__getitem__, reverse=True))
-            for number in own:
-                place, last = places[number], array[-1]
-                array[place], places[last] = last, place
+            fetched += (inbox := sorted(by_target[peer], key=indexes.__getitem__, reverse=True))
+            for number in inbox:
+                index, last = indexes[number], array[-1]
+                array[index], indexes[last] = last, index
                 array.pop()
         return [arriving[number] for number in reversed(fetched + array)]
 

@@ -207,9 +207,8 @@ class EmulNet:
     def _loses_any(self, effect: CompiledEffects, layer: int, now: int) -> bool:
         queue = self.store if layer else self.membership
         codes = queue.codes
-        if (
-            effect.may_delay and effect.rows[0, CLOGS]
-        ):  # it keeps what an earlier clog has held, too
+        # A clog also applies to the messages that an earlier clog has held.
+        if effect.may_delay and effect.rows[0, CLOGS]:
             codes = np.concatenate((codes, queue.held[CODE, queue.held[CLOGGED] > 0]))
         if not len(codes):
             return False

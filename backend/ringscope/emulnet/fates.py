@@ -68,7 +68,7 @@ def compile_effects(effects: Sequence[tuple[int, Effect]], peers: Column) -> Com
     Each effect is paired with the key of its random stream. `peers` has all peer numbers.
     """
     rows, ends, may_delay = [], np.empty((len(effects), 2, len(peers)), np.int32), False
-    for place, (key, effect) in enumerate(effects):
+    for index, (key, effect) in enumerate(effects):
         links, places = effect.links, effect.places
         both, reach = links is not None and links.both, -1 if places is None else effect.reach
         rows.append(
@@ -76,9 +76,9 @@ def compile_effects(effects: Sequence[tuple[int, Effect]], peers: Column) -> Com
              effect.clogged, *effect.late, both, reach, effect.circle, *effect.rhythm)
         )  # fmt: skip
         if places is None and links is not None:
-            ends[place, 0], ends[place, 1] = link_masks(links, peers)
+            ends[index, 0], ends[index, 1] = link_masks(links, peers)
         else:
-            ends[place] = 1 if places is None else places
+            ends[index] = 1 if places is None else places
         may_delay |= bool(effect.copies or effect.overtaken or effect.clogged or effect.late[1])
     return CompiledEffects(np.array(rows, np.int64).reshape(-1, EVERY + 1), ends, may_delay)
 
@@ -90,10 +90,10 @@ def link_masks(links: LinkSet | None, peers: Column) -> tuple[Places, Places]:
     """
     if links is None:
         return np.ones(len(peers), bool), np.ones(len(peers), bool)
-    here, there = _among(peers, links.sources), _among(peers, links.targets)
+    is_source, is_target = _among(peers, links.sources), _among(peers, links.targets)
     if links.others:
-        return (~there, there) if links.others == "sources" else (here, ~here)
-    return here, there
+        return (~is_target, is_target) if links.others == "sources" else (is_source, ~is_source)
+    return is_source, is_target
 
 
 def _among(peers: Column, side: Sequence[int] | None) -> Places:
@@ -185,15 +185,15 @@ def drop_messages(
     This is the fast path for effects that only drop messages. Use `delay_messages` for any others.
     """
     rows, ends, codes, fates = borrowed(rows), borrowed(ends), borrowed(codes), borrowed(fates)
-    under_way = np.empty(len(codes), np.int64)
+    in_flight = np.empty(len(codes), np.int64)
     passed = 0
     for number in range(len(codes)):
         source, target = (codes[number] >> PEER_BITS) & PEER_MASK, codes[number] & PEER_MASK
         fates[number] = worst_fate(rows, ends, source, target, now, number, layer)
         if fates[number] == IN_FLIGHT:
-            under_way[passed] = codes[number]
+            in_flight[passed] = codes[number]
             passed += 1
-    return under_way[:passed]
+    return in_flight[:passed]
 
 
 @kernel
@@ -204,7 +204,7 @@ def extra_ticks(
     target: int,
     now: int,
     number: int,
-    place: int,
+    index: int,
     layer: int,
 ) -> int:
     """Return the total delay in ticks that the effects give to a message or to its duplicate.
@@ -220,7 +220,7 @@ def extra_ticks(
             choices = rows[rule, MOST] - rows[rule, LEAST] + 1
             # Without `int`, numpy would warn of an overflow when this runs uncompiled.
             key = int(rows[rule, KEY])
-            ticks += rows[rule, LEAST] + draw_below(choices, key, now, place, layer)
+            ticks += rows[rule, LEAST] + draw_below(choices, key, now, index, layer)
     return int(ticks)
 
 
@@ -239,9 +239,9 @@ def delay_messages(
         4. The table `held`, extended by all messages that were not dropped.
     """
     rows, ends, codes = borrowed(rows), borrowed(ends), borrowed(codes)
-    most = len(codes) * (1 + rows[:, COPIES].sum())
-    fates = np.zeros(most, np.int8)
-    messages = np.zeros((FIELDS, most), np.int64)
+    capacity = len(codes) * (1 + rows[:, COPIES].sum())
+    fates = np.zeros(capacity, np.int8)
+    messages = np.zeros((FIELDS, capacity), np.int64)
     total = len(codes)
     for number in range(len(codes)):
         source, target = (codes[number] >> PEER_BITS) & PEER_MASK, codes[number] & PEER_MASK
@@ -256,32 +256,32 @@ def delay_messages(
                     overtaken |= rows[rule, OVERTAKES]
                     clogged |= rows[rule, CLOGS]
         for copy in range(copies + 1):
-            place = number if copy == 0 else total
+            index = number if copy == 0 else total
             total += copy > 0
-            due = now + 1 + extra_ticks(rows, ends, source, target, now, number, place, layer)
+            due = now + 1 + extra_ticks(rows, ends, source, target, now, number, index, layer)
             passes = fate == IN_FLIGHT
-            fates[place] = HELD if passes and (clogged or due > now + 1) else fate
-            messages[CODE, place] = codes[number]
-            messages[SENT, place] = now
-            messages[NUMBER, place] = place
-            messages[ORIGINAL, place] = number
-            messages[DUE, place] = due
-            messages[OVERTAKEN, place] = overtaken
-            messages[CLOGGED, place] = clogged
-            messages[ANNOUNCED, place] = (UNKNOWN if clogged else due) if passes else 0
+            fates[index] = HELD if passes and (clogged or due > now + 1) else fate
+            messages[CODE, index] = codes[number]
+            messages[SENT, index] = now
+            messages[NUMBER, index] = index
+            messages[ORIGINAL, index] = number
+            messages[DUE, index] = due
+            messages[OVERTAKEN, index] = overtaken
+            messages[CLOGGED, index] = clogged
+            messages[ANNOUNCED, index] = (UNKNOWN if clogged else due) if passes else 0
     passed, before = np.empty(len(codes), np.int64), held.shape[1]
-    more, count = np.empty((FIELDS, before + total), np.int64), before
+    all_held, count = np.empty((FIELDS, before + total), np.int64), before
     for field in range(FIELDS):
-        copy_into(more[field], held[field])
+        copy_into(all_held[field], held[field])
     originals = 0
-    for place in range(total):
-        if fates[place] in (IN_FLIGHT, HELD):
-            copy_into(more[:, count], messages[:, place])
+    for index in range(total):
+        if fates[index] in (IN_FLIGHT, HELD):
+            copy_into(all_held[:, count], messages[:, index])
             count += 1
-            if place < len(codes):
-                passed[originals] = codes[place]
+            if index < len(codes):
+                passed[originals] = codes[index]
                 originals += 1
-    return fates[:total], messages[:, :total], passed[:originals], more[:, :count].copy()
+    return fates[:total], messages[:, :total], passed[:originals], all_held[:, :count].copy()
 
 
 @kernel
@@ -290,10 +290,10 @@ def clogged_mask(
 ) -> NDArray[np.bool_]:
     """Return for each message whether an effect blocks (clogs) its link in tick `now`."""
     rows, ends, codes = borrowed(rows), borrowed(ends), borrowed(codes)
-    still = np.zeros(len(codes), np.bool_)
+    is_clogged = np.zeros(len(codes), np.bool_)
     for number in range(len(codes)):
         source, target = (codes[number] >> PEER_BITS) & PEER_MASK, codes[number] & PEER_MASK
         for rule in range(rows.shape[0]):
             if rows[rule, CLOGS] and applies_to_link(rows, ends, rule, source, target, now):
-                still[number] = True
-    return still
+                is_clogged[number] = True
+    return is_clogged

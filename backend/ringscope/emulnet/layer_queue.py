@@ -131,8 +131,8 @@ class LayerQueue:
 
         If not, exactly the messages `in_flight` arrive. `resting` marks peers that skip this tick.
         """
-        some = len(self.codes) > 0 and (self._holds or resting is not None)
-        return some or self.held.size > 0
+        may_be_held = len(self.codes) > 0 and (self._holds or resting is not None)
+        return may_be_held or self.held.size > 0
 
     @property
     def copies(self) -> Codes:
@@ -185,8 +185,8 @@ class LayerQueue:
         messages = self.held
         if not messages.size:
             return
-        there = (messages[DUE] < now) & (messages[CLOGGED] == 0)
-        stays = ~(there & ((messages[CODE] & PEER_MASK) == peer))
+        has_arrived = (messages[DUE] < now) & (messages[CLOGGED] == 0)
+        stays = ~(has_arrived & ((messages[CODE] & PEER_MASK) == peer))
         # `compress` keeps the C memory layout that the kernels are compiled for.
         self.held = messages.compress(stays, axis=1)
 
@@ -204,8 +204,8 @@ def split_arrivals(
         fates: The delivery outcome of each of the `codes`.
         resting: Marks the peers that skip this tick. It is empty if no peer does.
     """
-    before, most = held.shape[1], held.shape[1] + len(codes)
-    messages = np.zeros((FIELDS, most), np.int64)
+    before, capacity = held.shape[1], held.shape[1] + len(codes)
+    messages = np.zeros((FIELDS, capacity), np.int64)
     for field in range(FIELDS):
         copy_into(messages[field], held[field])
     count = before
@@ -218,17 +218,17 @@ def split_arrivals(
     taken = np.empty(count, np.int64)
     waiting, staying = taken.copy(), taken.copy()
     takes = waits = stays = 0
-    for place in range(count):
-        due = messages[DUE, place] <= now and not messages[CLOGGED, place]
-        if due and not (len(resting) and resting[messages[CODE, place] & PEER_MASK]):
-            taken[takes] = place
+    for index in range(count):
+        due = messages[DUE, index] <= now and not messages[CLOGGED, index]
+        if due and not (len(resting) and resting[messages[CODE, index] & PEER_MASK]):
+            taken[takes] = index
             takes += 1
             continue
-        staying[stays] = place
+        staying[stays] = index
         stays += 1
-        if due and messages[ANNOUNCED, place] == now:
-            messages[ANNOUNCED, place] = UNKNOWN
-            waiting[waits] = place
+        if due and messages[ANNOUNCED, index] == now:
+            messages[ANNOUNCED, index] = UNKNOWN
+            waiting[waits] = index
             waits += 1
     taken = taken[:takes]
     if not is_sorted(messages, taken):
@@ -239,13 +239,13 @@ def split_arrivals(
 
 
 @kernel
-def is_sorted(messages: Messages, places: Column) -> bool:
+def is_sorted(messages: Messages, indexes: Column) -> bool:
     """Return whether the messages at these `indexes` are already in delivery order."""
-    for place in range(1, len(places)):
+    for index in range(1, len(indexes)):
         for field in (DUE, OVERTAKEN, SENT, ORIGINAL, NUMBER):
-            less = messages[field, places[place - 1]] - messages[field, places[place]]
-            if less > 0:
+            difference = messages[field, indexes[index - 1]] - messages[field, indexes[index]]
+            if difference > 0:
                 return False
-            if less < 0:
+            if difference < 0:
                 break
     return True

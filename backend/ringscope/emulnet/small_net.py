@@ -99,12 +99,12 @@ class SmallNet(EmulNet):
         self._posted.clear()
         hits: Hits = self.kind_effects.hits_on(now, posted) if self.kind_effects.by_kind else {}
         self.hits["store"], self.store.lost = hits, 0
-        links, places = self._links, len(posted)
+        links, total = self._links, len(posted)
         has_rules, in_time = bool(links.rules), []
         for number, envelope in enumerate(posted):
             rules = links[envelope[:2]] if has_rules else ()
             if rules or number in hits:
-                places += self._send(now, number, envelope, rules, hits.get(number, ()), places)
+                total += self._send(now, number, envelope, rules, hits.get(number, ()), total)
             else:
                 in_time.append((now + 1, False, now, number, envelope))
         if in_time:
@@ -118,7 +118,7 @@ class SmallNet(EmulNet):
         envelope: Envelope[Any],
         rules: Sequence[_Rule],
         hits: Sequence[Hit],
-        place: int,
+        first_copy: int,
     ) -> int:
         """Drop or queue one message, and return how many duplicates `rules` make of it.
 
@@ -142,12 +142,12 @@ class SmallNet(EmulNet):
                 self.store.lost += 1
                 return copies
             first += 0 if hit.effect.copies else hit.ticks
-        for one in (number, *range(place, place + copies)) if copies else (number,):
+        for index in (number, *range(first_copy, first_copy + copies)) if copies else (number,):
             due = first
             for key, least, most in delays:
-                due += least + (draw_in_python(key, now, one, _LAYER) * (most - least + 1) >> 32)
+                due += least + (draw_in_python(key, now, index, _LAYER) * (most - least + 1) >> 32)
             arrivals = [due]
-            if one == number:
+            if index == number:
                 self._due[now, number] = due
                 arrivals += [due + hit.ticks for hit in hits if hit.effect.copies]
             for due in arrivals:
@@ -160,7 +160,7 @@ class SmallNet(EmulNet):
         return partial(self._meets_any, key, effect, _LinkRules([(key, effect)]))
 
     def _meets_any(self, key: int, effect: Effect, links: _LinkRules, _: int, now: int) -> bool:
-        held = [one[4] for one in self._clogged] if effect.clogged else []
+        held = [message[4] for message in self._clogged] if effect.clogged else []
         for number, (source, target, _message) in enumerate(self.store_sent + held):
             if links[source, target] and _applies(key, effect, now, number):
                 return True
@@ -177,9 +177,9 @@ class SmallNet(EmulNet):
         due = self._by_arrival.pop(now, [])
         if self._waiting or resting is not None:
             arrived, due, self._waiting = self._waiting + due, [], []
-            for one in arrived:
-                rests = resting is not None and resting[one[4][1] - 1]
-                (self._waiting if rests else due).append(one)
+            for held in arrived:
+                must_wait = resting is not None and resting[held[4][1] - 1]
+                (self._waiting if must_wait else due).append(held)
         due.sort()
         self._arrived = due
         return None, [*map(_ENVELOPE, due)]
@@ -204,13 +204,13 @@ class SmallNet(EmulNet):
         """Release the held messages whose links are no longer blocked."""
         clogged, self._clogged = self._clogged, []
         self._may_free = any(rule.rhythm[2] != 1 for _, rule in self._links.rules)
-        for one in clogged:
-            if any(rule.clogged and rule.is_active(now) for _, rule in self._links[one[4][:2]]):
-                self._clogged.append(one)
+        for held in clogged:
+            if any(rule.clogged and rule.is_active(now) for _, rule in self._links[held[4][:2]]):
+                self._clogged.append(held)
             else:
-                due = max(one[0], now)
-                self._by_arrival[due].append((due, *one[1:]))
+                due = max(held[0], now)
+                self._by_arrival[due].append((due, *held[1:]))
 
     def drop_waiting(self, now: int, peer: int) -> None:
         """Drop the messages that are waiting at a crashed `peer` (numbered from 1)."""
-        self._waiting = [one for one in self._waiting if one[0] >= now or one[4][1] != peer]
+        self._waiting = [held for held in self._waiting if held[0] >= now or held[4][1] != peer]

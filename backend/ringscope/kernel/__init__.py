@@ -88,8 +88,8 @@ class Kernel:
             except BufferError:  # The code was built for other array types, and has not run.
                 pass
         types = (*[
-            (one.dtype, one.ndim, one.flags.num) if type(one) is ndarray else type(one)
-            for one in arguments
+            (value.dtype, value.ndim, value.flags.num) if type(value) is ndarray else type(value)
+            for value in arguments
         ],)  # fmt: skip
         code = self._by_types.get(types)
         if code is None:

@@ -85,10 +85,10 @@ def _unbox_checked(kind: Any, array: Any, c: Any) -> Any:
     builder, byte, word, text = c.builder, ir.IntType(8), ir.IntType(32), cgutils.voidptr_t
 
     def field(owner: Any, offset: int, of_type: Any) -> Any:
-        place = cgutils.pointer_add(
+        address = cgutils.pointer_add(
             builder, owner, object.__basicsize__ + offset, of_type.as_pointer()
         )
-        return builder.load(place)
+        return builder.load(address)
 
     def equals(value: Any, number: int) -> Any:
         return builder.icmp_signed("==", value, value.type(number))

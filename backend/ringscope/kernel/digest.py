@@ -32,7 +32,7 @@ def digest_of(function: Callable[..., Any]) -> KernelDigest:
     """Return a digest of `function`, the kernels that it calls, and the constants they read."""
     seen: dict[object, int] = {}
     text = hashed(_recipe(), _describe(function, (), seen))
-    kernels = (function, *(one for one in seen if hasattr(one, "py_func")))
+    kernels = (function, *(callee for callee in seen if hasattr(callee, "py_func")))
     return KernelDigest(text, frozenset(map(name_of, kernels)))
 
 
@@ -65,8 +65,8 @@ def _describe(value: Any, names: tuple[str, ...], seen: dict[object, int]) -> ob
         return value.__name__, value._fields, getattr(value, "_field_defaults", None)
     if is_module or isinstance(value, type):
         return [
-            (name, _describe(getattr(value, name), (*names[:place], *names[place + 1 :]), seen))
-            for place, name in enumerate(names)
+            (name, _describe(getattr(value, name), (*names[:index], *names[index + 1 :]), seen))
+            for index, name in enumerate(names)
             if name in vars(value)
         ]
     if isinstance(function := getattr(value, "py_func", value), FunctionType):
@@ -75,7 +75,7 @@ def _describe(value: Any, names: tuple[str, ...], seen: dict[object, int]) -> ob
         seen[value] = len(seen)
         return [*_describe_function(function, seen)]
     if isinstance(value, tuple):
-        return getattr(value, "_fields", ()), [_describe(one, names, seen) for one in value]
+        return getattr(value, "_fields", ()), [_describe(item, names, seen) for item in value]
     if isinstance(value, ndarray):
         return value.dtype, value.shape, value.tobytes()
     return repr(value)
@@ -84,10 +84,10 @@ def _describe(value: Any, names: tuple[str, ...], seen: dict[object, int]) -> ob
 def _describe_function(function: FunctionType, seen: dict[object, int]) -> Iterator[object]:
     codes = [function.__code__]
     for code in codes:  # The loop appends inner functions and comprehensions to this list.
-        codes += [one for one in code.co_consts if isinstance(one, CodeType)]
+        codes += [const for const in code.co_consts if isinstance(const, CodeType)]
         constants = [
-            None if one is function.__doc__ or isinstance(one, CodeType) else one
-            for one in code.co_consts
+            None if const is function.__doc__ or isinstance(const, CodeType) else const
+            for const in code.co_consts
         ]
         yield code.co_code, code.co_argcount, code.co_names, constants
     names = tuple(dict.fromkeys(name for code in codes for name in code.co_names))

@@ -76,11 +76,11 @@ class _Cache(FunctionCache):
 
     _impl_class = _Files
 
-    def load_overload(self, *what: Any) -> Any:
+    def load_overload(self, *arguments: Any) -> Any:
         with suppress(OSError):  # The folder may belong to another user.
-            return super().load_overload(*what)
+            return super().load_overload(*arguments)
         return None
 
-    def save_overload(self, *what: Any) -> None:
+    def save_overload(self, *arguments: Any) -> None:
         with suppress(OSError):
-            super().save_overload(*what)
+            super().save_overload(*arguments)

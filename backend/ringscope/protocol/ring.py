@@ -112,7 +112,7 @@ class Ring:
         positions: Positions = OWN_POSITIONS,
     ) -> None:
         of_peer = self._of_peer = positions.of_peer
-        order = sorted((place, peer) for peer in members for place in of_peer(peer, virtual_nodes))
+        order = sorted((spot, peer) for peer in members for spot in of_peer(peer, virtual_nodes))
         owners = tuple(peer for _, peer in order)
         self.members = tuple(dict.fromkeys(owners))
         self.sets = _replica_sets(owners, min(replicas, len(self.members)))
@@ -169,28 +169,28 @@ class Ring:
             return self.ranges(peer)
         positions, found = other._positions, []
         for first, end, replicas in self._arcs(peer):
-            place = bisect_left(positions, first)
+            index = bisect_left(positions, first)
             while first < end:
-                until = min(end, positions[place] + 1) if place < len(positions) else end
-                if other.sets[place % len(positions)] != replicas:
+                until = min(end, positions[index] + 1) if index < len(positions) else end
+                if other.sets[index % len(positions)] != replicas:
                     found.append((first, until))
-                first, place = until, place + 1
+                first, index = until, index + 1
         return Ranges.of(found)
 
     def _arcs(self, peer: int) -> list[tuple[int, int, ReplicaSet]]:
         """Return (start, end, replica set) for each arc that `peer` is a replica of, in order."""
         if peer not in self._arcs_of:
-            positions, sets, places = self._positions, self.sets, set[int]()
+            positions, sets, indexes = self._positions, self.sets, set[int]()
             for position in self._of_peer(peer, self._placement.virtual_nodes) if sets else ():
-                place = bisect_left(positions, position) % len(sets)
-                while place not in places and peer in sets[place]:
-                    places.add(place)
-                    place = (place - 1) % len(sets)
+                index = bisect_left(positions, position) % len(sets)
+                while index not in indexes and peer in sets[index]:
+                    indexes.add(index)
+                    index = (index - 1) % len(sets)
             arcs = self._arcs_of[peer] = [
-                (positions[place - 1] + 1 if place else 0, positions[place] + 1, sets[place])
-                for place in sorted(places)
+                (positions[index - 1] + 1 if index else 0, positions[index] + 1, sets[index])
+                for index in sorted(indexes)
             ]
-            if 0 in places:
+            if 0 in indexes:
                 arcs.append((positions[-1] + 1, FULL_CIRCLE, sets[0]))
         return self._arcs_of[peer]
 
@@ -207,10 +207,10 @@ class Ring:
 
     def _owned_range(self, position: int) -> int:
         end = bisect_left(self._positions, position)
-        peer, place = self.sets[end][0], end - 1
-        while self.sets[place][0] != peer and peer in self.sets[place]:
-            place -= 1
-        return (position - self._positions[place]) % FULL_CIRCLE or FULL_CIRCLE
+        peer, index = self.sets[end][0], end - 1
+        while self.sets[index][0] != peer and peer in self.sets[index]:
+            index -= 1
+        return (position - self._positions[index]) % FULL_CIRCLE or FULL_CIRCLE
 
     def replica_sets(self, peer: int) -> tuple[ReplicaSet, ...]:
         """Return the distinct replica sets that include `peer`."""
@@ -223,7 +223,7 @@ def _replica_sets(owners: tuple[int, ...], count: int) -> list[ReplicaSet]:
     """Return, for each ring position, the first `count` distinct owners clockwise from there."""
     around = owners + owners
     if len({*owners}) == len(owners):  # Each peer has only one position.
-        return [around[place : place + count] for place in range(len(owners))]
+        return [around[index : index + count] for index in range(len(owners))]
     found: ReplicaSet = ()
     sets = []
     for peer in reversed(around):

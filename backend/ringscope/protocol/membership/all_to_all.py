@@ -38,8 +38,8 @@ from ringscope.randomness import draw_below
 def turn(me: LocalView, now: int, rules: MembershipConfig, inbox: Inbox, outbox: Codes) -> None:
     """Run one turn of a peer: process the received heartbeats, then send its own heartbeat."""
     for message in inbox.messages:
-        kind, place = unpack_message(message)
-        source, report = inbox.senders[place], inbox.reports[place]
+        kind, index = unpack_message(message)
+        source, report = inbox.senders[index], inbox.reports[index]
         if not handle_membership(me, kind, source, report, outbox):
             continue
         if kind == JOIN_REPLY:
@@ -84,6 +84,6 @@ PROTOCOL = MembershipProtocol(
     "ALL_TO_ALL",
     "each peer sends its heartbeat to all members in each tick",
     turn,
-    MessageKind("heartbeat", "its heartbeat", False),
+    MessageKind("heartbeat", "its heartbeat", is_list=False),
     spread,
 )

@@ -38,9 +38,9 @@ from ringscope.randomness import draw_below
 def turn(me: LocalView, now: int, rules: MembershipConfig, inbox: Inbox, outbox: Codes) -> None:
     """Run one turn of a peer: merge the received member lists, increase its heartbeat, gossip."""
     for message in inbox.messages:
-        kind, place = unpack_message(message)
-        report = inbox.reports[place]
-        if handle_membership(me, kind, inbox.senders[place], report, outbox):
+        kind, index = unpack_message(message)
+        report = inbox.reports[index]
+        if handle_membership(me, kind, inbox.senders[index], report, outbox):
             merge(me.heartbeat, me.last_seen, report, now)
     advance_heartbeat(me, now, rules)
     if me.own[STATE] == MEMBER:
@@ -93,10 +93,10 @@ def send_to_random(me: LocalView, now: int, rules: MembershipConfig, outbox: Cod
     while outbox[0] + 1 - first < rules.fanout:
         member = draw_below(me.size, rules.key, now, me.number, attempt)
         attempt += 1
-        chosen = member == me.number or me.report[member] < 0
+        is_excluded = member == me.number or me.report[member] < 0
         for earlier in range(first, outbox[0] + 1):
-            chosen = chosen or outbox[earlier] & PEER_MASK == member
-        if not chosen:
+            is_excluded = is_excluded or outbox[earlier] & PEER_MASK == member
+        if not is_excluded:
             send(outbox, REGULAR, me.number, member)
 
 
@@ -122,6 +122,6 @@ PROTOCOL = MembershipProtocol(
     "GOSSIP",
     "each peer sends its member list to FANOUT random members in each tick",
     turn,
-    MessageKind("gossip", "gossip with the heartbeats of {} members", True),
+    MessageKind("gossip", "gossip with the heartbeats of {} members", is_list=True),
     spread,
 )

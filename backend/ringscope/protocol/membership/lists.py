@@ -139,9 +139,9 @@ class MembershipProtocol:
 #: The numbers of the kinds of messages, which index `MembershipProtocol.kinds`.
 REGULAR, JOIN_REQUEST, JOIN_REPLY, GOODBYE = range(4)
 SHARED_KINDS = (
-    MessageKind("join-request", "a request to join the group", False),
-    MessageKind("join-reply", "the answer to its request to join, with {} members", True),
-    MessageKind("goodbye", "its goodbye", False),
+    MessageKind("join-request", "a request to join the group", is_list=False),
+    MessageKind("join-reply", "the answer to its request to join, with {} members", is_list=True),
+    MessageKind("goodbye", "its goodbye", is_list=False),
 )
 
 
@@ -173,12 +173,12 @@ def merge(heartbeat: Row, last_seen: Row, report: Row, now: int) -> None:
     this_tick = last_seen.dtype.type(now)
     for member in range(heartbeat.shape[0]):
         known = heartbeat[member]
-        news = report[member]
+        received = report[member]
         seen = last_seen[member]
-        if news > known:
+        if received > known:
             seen = this_tick
         last_seen[member] = seen
-        heartbeat[member] = max(known, news)
+        heartbeat[member] = max(known, received)
 
 
 @kernel

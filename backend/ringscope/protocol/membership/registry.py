@@ -9,7 +9,9 @@ _MODULES = (
     gossip,
     all_to_all,
 )
-PROTOCOLS: dict[str, MembershipProtocol] = {one.PROTOCOL.name: one.PROTOCOL for one in _MODULES}
+PROTOCOLS: dict[str, MembershipProtocol] = {
+    module.PROTOCOL.name: module.PROTOCOL for module in _MODULES
+}
 #: With `NODE`, no built-in protocol runs, because users' nodes maintain the lists themselves. They
 #: get as much time to recover as gossip does.
 PROTOCOLS["NODE"] = replace(gossip.PROTOCOL, name="NODE", about="each node keeps its own list")

@@ -212,11 +212,11 @@ class Coordinator:
         operation = self.pending.get(reply.transaction)
         if operation is None or source not in operation.request.replicas:
             return None
-        goal, asked = operation.goal, operation.request.version
-        if goal is None:
+        proposal, asked = operation.goal, operation.request.version
+        if proposal is None:
             fits_round = reply.asked == asked or self._declines_query(reply, asked)
         else:
-            fits_round = reply.copy == goal and not reply.is_contested
+            fits_round = reply.copy == proposal and not reply.is_contested
         if fits_round:
             self._count(operation, source, reply)
             if len(operation.held) < operation.quorum:
@@ -227,7 +227,7 @@ class Coordinator:
                 return self._give_up_repair(operation, now)
             return self._decide(operation, now)
         # Any other reply belongs to an earlier round, unless it reports a newer version.
-        is_newer = reply.asked > (goal.version if goal else asked)
+        is_newer = reply.asked > (proposal.version if proposal else asked)
         if is_newer and self._is_preemption(reply, asked) and not operation.writes:
             self._on_preempted(operation, reply, now)
         return None
@@ -263,9 +263,9 @@ class Coordinator:
         coordinator then crashes. They reject every older copy forever, so a read needs a newer
         version to write the value back.
         """
-        goal, copy = operation.goal, reply.copy
-        is_promise_in_way = goal is not None and (copy is None or copy.version <= goal.version)
-        if is_promise_in_way:
+        proposal, copy = operation.goal, reply.copy
+        is_blocked = proposal is not None and (copy is None or copy.version <= proposal.version)
+        if is_blocked:
             self._begin_repair(operation)
         self._restart(operation, reply.asked, now)
 
@@ -490,25 +490,26 @@ class Coordinator:
         """
         return max(known[TIME] + 1, operation.time + now - operation.started)
 
-    def _write(self, operation: PendingOperation, goal: Copy, now: int) -> None:
+    def _write(self, operation: PendingOperation, proposal: Copy, now: int) -> None:
         """Start the write round, which sends `proposal` to the replicas."""
-        operation.last_sent, operation.goal = now, goal
+        operation.last_sent, operation.goal = now, proposal
         held, operation.held, operation.voters = operation.held, {}, {}
-        if goal.version == operation.request.version:  # A new copy relies on the promises.
+        if proposal.version == operation.request.version:  # A new copy relies on the promises.
             for peer, reply in operation.replies.items():
                 if peer in held:
                     operation.voters[peer] = reply.replicas[peer]
         else:  # In a write-back, a replica that has reported this copy has already confirmed it.
-            operation.held = {peer: copy for peer, copy in held.items() if copy == goal}
+            operation.held = {peer: copy for peer, copy in held.items() if copy == proposal}
         self._send_round(operation)
 
     def _send_round(self, operation: PendingOperation) -> None:
         """Send the message of the current round to all replicas that have not replied to it."""
-        request, goal = operation.request, operation.goal
+        request, proposal = operation.request, operation.goal
         message: StoreMessage = request
-        if goal is not None:
-            does = request.kind if operation.writes else None
-            message = WriteRequest(request.transaction, request.key, goal, does, operation.voters)
+        if proposal is not None:
+            write_kind = request.kind if operation.writes else None
+            voters = operation.voters
+            message = WriteRequest(request.transaction, request.key, proposal, write_kind, voters)
         for replica in request.replicas:
             if replica not in operation.held:
                 self._send(replica, message)

@@ -256,8 +256,8 @@ class HandOver:
         if old and self.knows_group and self.recovery.term:
             # If the group continued without a peer and then lists it again, no member gains a
             # range. So no hand-over request would carry the term to that peer.
-            told = old.listed - self.uninformed.keys()
-            self.uninformed = dict.fromkeys(sorted(ring.listed - told), now)
+            informed = old.listed - self.uninformed.keys()
+            self.uninformed = dict.fromkeys(sorted(ring.listed - informed), now)
         self.pending = owned - served
         if changed & self.pending or not ring.listed.issuperset(self._relied_on(old)):
             self._begin_round(now)
@@ -300,8 +300,8 @@ class HandOver:
         """Map each other member that may serve a part of this peer's `ranges` to that part."""
         holders: dict[int, Ranges] = {}
         for peer, held in (*ring.shared_ranges(self._peer).items(), *self._displaced.items()):
-            if some := held & ranges:
-                holders[peer] = holders.get(peer, NOWHERE) | some
+            if overlap := held & ranges:
+                holders[peer] = holders.get(peer, NOWHERE) | overlap
         return holders
 
     def _meet(self, now: int, peer: int, incarnation: int) -> None:
@@ -379,7 +379,7 @@ class HandOver:
             self._incarnations[self._peer],
             ranges,
             served=(ranges & ring.ranges(self._peer)) - self.pending,
-            displaced={p: some for p, held in self._displaced.items() if (some := held & ranges)},
+            displaced={p: part for p, held in self._displaced.items() if (part := held & ranges)},
             knows_more=ring is not their_ring and not ring.listed <= their_ring.listed,
             saved=None if self.knows_group else self._memory(their_ring),
         )
@@ -528,8 +528,8 @@ class HandOver:
             return []
         members = ring.members
         first = members.index(peer) + 1 + late // RESEND_TICKS * RELAYS
-        some = (members[place % len(members)] for place in range(first, first + RELAYS))
-        return [one for one in dict.fromkeys(some) if one not in (peer, self._peer)]
+        candidates = (members[index % len(members)] for index in range(first, first + RELAYS))
+        return [relay for relay in dict.fromkeys(candidates) if relay not in (peer, self._peer)]
 
     def _take_over(self, ring: Ring) -> dict[int, Ranges]:
         """Start serving the fully handed-over ranges. Return the ranges that each peer still owes.

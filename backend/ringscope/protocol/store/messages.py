@@ -170,7 +170,7 @@ class QueryRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
         transaction, value, operands = version[TRANSACTION], action.result, action.operands
         # The kind may also be that of a workload, but only users' nodes receive those.
         kind = cast(OperationKind, action.kind)
-        return cls(kind, transaction, action.key, value, version, (), 0, False, operands)
+        return cls(kind, transaction, action.key, value, version, (), operands=operands)
 
     @property
     def exclusive(self) -> bool:

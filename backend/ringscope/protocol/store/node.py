@@ -270,7 +270,7 @@ class KeyValueNode:
         if ring is not None and ring is not hand_over.ring and ring != hand_over.ring:
             hand_over.set_ring(now, ring)
         if self.decommission:
-            inbox = [one for one in inbox if type(one[2]) in _WHILE_LEAVING]
+            inbox = [envelope for envelope in inbox if type(envelope[2]) in _WHILE_LEAVING]
         writes: list[Envelope[Any]] = []
         queries: list[Envelope[Any]] = []
         for envelope in inbox:
@@ -359,9 +359,10 @@ class KeyValueNode:
             self._on_stored(now, write)
 
     def _report_write(self, now: int, write: WriteRequest) -> None:
-        does, transaction, value = write.does, write.transaction, write.copy.value
-        if does is not None and self.replica.is_first_answer(transaction, True):
-            self._emit(ReplicaAnswered(now, transaction, does, write.key, value, self._peer, True))
+        kind, transaction, value = write.does, write.transaction, write.copy.value
+        if kind is not None and self.replica.is_first_answer(transaction, ok=True):
+            answer = ReplicaAnswered(now, transaction, kind, write.key, value, self._peer, ok=True)
+            self._emit(answer)
 
     def _on_stored(self, now: int, write: WriteRequest) -> None:
         key, copy = write.key, write.copy

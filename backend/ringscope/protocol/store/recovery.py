@@ -220,10 +220,11 @@ class OutageRecovery:
         These are the peers that were listed or got a hand-over after that tick. The second result
         is true if one of those member lists was long enough for a quorum.
         """
-        lists = {id(one.ring): one.ring for one in views if one.ring and one.tick > since}.values()
-        last = {peer for one in views for peer, tick in one.met.items() if tick > since}
-        last.update(*(one.listed for one in lists))
-        return last, any(len(one.members) >= self.roster.smallest_group for one in lists)
+        recent = {id(view.ring): view.ring for view in views if view.ring and view.tick > since}
+        lists = recent.values()
+        last = {peer for view in views for peer, tick in view.met.items() if tick > since}
+        last.update(*(ring.listed for ring in lists))
+        return last, any(len(ring.members) >= self.roster.smallest_group for ring in lists)
 
     def _may_have_served(self, ring: Ring, last: set[int], is_known: bool) -> list[int]:
         """Return the peers outside `ring` that may have served after its members.

@@ -271,9 +271,9 @@ class Replica:
             self.contested.add(key)
 
     def _merge_promise(self, key: str, promise: Promise) -> None:
-        own = self.promises.get(key, _NO_PROMISE)
+        current = self.promises.get(key, _NO_PROMISE)
         self.promises[key] = Promise(
-            max(own.newest, promise.newest), max(own.exclusive, promise.exclusive)
+            max(current.newest, promise.newest), max(current.exclusive, promise.exclusive)
         )
 
     def is_first_answer(self, transaction: int, ok: bool) -> bool:
@@ -347,5 +347,7 @@ class Replica:
             dues = {key: due for key, due in self._write_due.items() if due >= tick}
             self._leases, self._write_due = leases, dues
             self._waiting = {
-                key: some for key, some in self._waiting.items() if key in leases or key in dues
+                key: queries
+                for key, queries in self._waiting.items()
+                if key in leases or key in dues
             }

@@ -105,7 +105,10 @@ class Coordinator6(Coordinator8):
         # These are the fields of rules 6, under the names that stored hashes were computed with.
         names = "request", "quorum", "started", "told", "held", "goal", "writes"
         pending = self.pending.items()
-        return self.due, {n: dict(zip(names, astuple(one), strict=False)) for n, one in pending}
+        return self.due, {
+            number: dict(zip(names, astuple(operation), strict=False))
+            for number, operation in pending
+        }
 
     def _count(self, operation: PendingOperation, source: int, reply: Reply) -> None:
         operation.held[source] = reply.copy

@@ -143,10 +143,10 @@ class OutageRecovery8(OutageRecovery):
         pass
 
     def _examine(self, ring: Ring, views: Mapping[int, GroupView]) -> Findings:
-        roster, since = self.roster, max(one.tick for one in views.values()) - self.patience
+        roster, since = self.roster, max(view.tick for view in views.values()) - self.patience
         wiped = sorted(peer for peer, view in views.items() if view.is_wiped)
         unaccounted = len(roster.peers - ring.listed) + len(wiped)
-        whole_at = min((one.whole_at for one in views.values() if one.ring), default=-1)
+        whole_at = min((view.whole_at for view in views.values() if view.ring), default=-1)
         had_all_copies = whole_at > roster.thinned + self.patience
         lacks_no_write = had_all_copies and unaccounted < roster.smallest_group <= len(ring.members)
         missing = self._may_have_served(ring, *self._last_members(views.values(), since))

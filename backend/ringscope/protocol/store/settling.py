@@ -57,7 +57,7 @@ class Settler:
                 write = replica.copies[key].version[TRANSACTION]
                 version = self._make_version(now, newest, write)
                 yield QueryRequest(
-                    "read", write, key, None, version, replicas, NEVER, True, (), True
+                    "read", write, key, None, version, replicas, NEVER, repairs=True, settles=True
                 )
 
     def _make_version(self, now: int, newest: Version, write: int) -> Version:

@@ -135,7 +135,9 @@ class Stabiliser:
 
     def copies_in(self, ranges: Ranges) -> tuple[tuple[str, Copy], ...]:
         """Return the copies of the keys in `ranges`."""
-        return tuple(one for one in self._replica.copies.items() if key_position(one[0]) in ranges)
+        return tuple(
+            item for item in self._replica.copies.items() if key_position(item[0]) in ranges
+        )
 
     def on_write(self, key: str) -> None:
         """Schedule an offer of the newly written `key` to its replicas, unless this peer is one."""
