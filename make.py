@@ -1,12 +1,12 @@
-"""Installs, starts and tests Ringscope.  The Makefile calls this, and it works without make:
+"""Install, start and test Ringscope. The Makefile calls this script, but it also works alone:
 
     py make.py run [PLAY=read] [PORT=5000] [HOST=127.0.0.1]
     py make.py test [PYTEST=ARGUMENTS]
 
-Both first install and build what is missing or stale.
+Both commands first install and build anything that is missing or out of date.
 """
 
-# This file keeps to the syntax of Python 3.6, so that an old Python gets as far as `check_python`.
+# This file uses only Python 3.6 syntax, so that an old Python can reach `check_python`.
 import glob
 import os
 import platform
@@ -27,20 +27,22 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from typing import NoReturn
 
-# Not resolved: a mapped drive would become a network path, in which npm cannot run its scripts.
+# We avoid `resolve`, which turns a mapped drive into a network path, where npm cannot run scripts.
 ROOT = Path(__file__).absolute().parent
 VENV = ROOT / ".venv"
 FRONTEND = ROOT / "frontend"
 PAGE = ROOT / "backend/ringscope/server/static/index.html"
 
-#: As in make, a word NAME=value sets one, and so does the environment.
+#: The default settings. As in make, an argument NAME=value or an environment variable overrides
+#: one.
 SETTINGS = {"PLAY": "read", "PORT": "", "HOST": "127.0.0.1", "PYTEST": ""}
-#: The markers that select the tests of each lane. Every test is in exactly one lane.
+#: The pytest markers of each lane, or group of tests. Every test is in exactly one lane.
 LANES = {"quick": "not slow and not release", "slow": "slow and not release", "release": "release"}
-#: Each worker collects all tests and may start a browser, so more than these gain nothing.
+#: The maximum number of pytest workers. Each one collects all tests and may start a browser, so
+#: more would not be faster.
 MAX_WORKERS = 8
-#: The minor versions of Python for which the pinned packages have wheels.  On these systems pip
-#: would otherwise end with the error of a compiler.
+#: For each platform, the minor versions of Python 3 for which the pinned packages have wheels. With
+#: another version, pip would fail with a compiler error.
 WHEELS = {
     "an Intel Mac": range(11, 14),
     "win-amd64": range(11, 16),
@@ -49,7 +51,7 @@ WHEELS = {
 }
 
 running: "set[subprocess.Popen[str]]" = set()
-#: Set by a signal or a failure.  No further command starts then.
+#: Set after a signal or a failed command, so that no further command is started.
 stopping = Event()
 
 
@@ -57,13 +59,17 @@ stopping = Event()
 
 
 def refuse(sentence: str) -> "NoReturn":
-    """End with a sentence on what to do."""
+    """Print `sentence`, which tells the user what to do, and exit with code 2."""
     print(sentence, file=sys.stderr)
     sys.exit(2)
 
 
 def attempt(program: object, *words: object, **options: Any) -> "tuple[int, str]":
-    """Run a command to its end, also after Ctrl-C; return its exit code and any piped output."""
+    """Run a command and return its exit code and its output, which is None unless it is piped.
+
+    A running command is waited for even after Ctrl-C. If `stopping` is already set, this exits
+    instead of starting the command.
+    """
     if stopping.is_set():
         sys.exit(130)
     command = [shutil.which(str(program)) or str(program), *map(str, words)]
@@ -75,7 +81,7 @@ def attempt(program: object, *words: object, **options: Any) -> "tuple[int, str]
 
 
 def call(*command: object, **options: Any) -> None:
-    """Run a command; if it fails, it has said why, and this program ends too."""
+    """Run a command, and exit if it fails. The command is expected to print its own error."""
     code = attempt(*command, **options)[0]
     if code:
         stopping.set()
@@ -83,7 +89,10 @@ def call(*command: object, **options: Any) -> None:
 
 
 def on_signal(number: int, frame: object) -> None:
-    """Start nothing more.  Ctrl-C has reached the commands by itself, but SIGTERM has not."""
+    """Prevent new commands from starting, and pass SIGTERM on to the running commands.
+
+    Ctrl-C need not be passed on, because the terminal sends it to the commands too.
+    """
     stopping.set()
     if number == signal.SIGTERM:
         for process in [*running]:
@@ -91,14 +100,14 @@ def on_signal(number: int, frame: object) -> None:
 
 
 def together(*steps: "Callable[[], None]") -> None:
-    """Take the steps in their order, two at a time."""
+    """Run the steps in parallel, at most two at a time, starting them in the given order."""
     with ThreadPoolExecutor(2) as pool:
         for future in [pool.submit(step) for step in steps]:
             future.result()
 
 
 def is_stale(made: Path, *sources: Path) -> bool:
-    """Return whether a file is missing, or older than one that it is made from."""
+    """Return whether the file `made` is missing or older than any of its `sources`."""
     if not made.exists():
         return True
     time = made.stat().st_mtime_ns
@@ -106,7 +115,7 @@ def is_stale(made: Path, *sources: Path) -> bool:
 
 
 def in_frontend() -> "list[Path]":
-    """Return the files and folders of the page's sources."""
+    """Return all files and folders below `frontend`, except node_modules."""
     found = []
     for folder, folders, files in os.walk(FRONTEND):
         folders[:] = set(folders) - {"node_modules"}
@@ -118,7 +127,10 @@ def in_frontend() -> "list[Path]":
 
 
 def check_python(minors: range = range(11, 100), where: str = "") -> None:
-    """Refuse a Python that is not among these versions of Python 3."""
+    """Exit with an error unless this Python's minor version is in `minors`.
+
+    `where` names the platform that has this restriction, for the error message.
+    """
     if sys.version_info[1] in minors:
         return
     if not minors:
@@ -131,7 +143,7 @@ def check_python(minors: range = range(11, 100), where: str = "") -> None:
 
 
 def check_wheels() -> None:
-    """Refuse a Python for which the pinned packages would have to be compiled."""
+    """Exit with an error if the pinned packages have no wheels for this Python and platform."""
     is_intel_mac = (sys.platform, platform.machine()) == ("darwin", "x86_64")
     system = "an Intel Mac" if is_intel_mac else sysconfig.get_platform()
     if system in WHEELS:
@@ -139,7 +151,7 @@ def check_wheels() -> None:
 
 
 def check_place(environment: Path) -> None:
-    """Refuse an environment whose commands would start another folder's Python, or none."""
+    """Exit with an error if a virtual environment was moved or copied, or its Python is gone."""
     notes = environment / "pyvenv.cfg"
     text = notes.read_text(encoding="utf-8") if notes.exists() else ""
     name = environment.relative_to(ROOT)
@@ -157,24 +169,24 @@ def check_place(environment: Path) -> None:
 
 
 def folder_of(environment: Path, kind: str) -> Path:
-    """Return where an environment has its "scripts", or its packages: "purelib"."""
+    """Return a virtual environment's folder of commands ("scripts") or packages ("purelib")."""
     return Path(sysconfig.get_path(kind, "venv", {"base": str(environment)}))
 
 
 def pip_install(environment: Path, *words: object, **options: Any) -> None:
-    """Install into an environment."""
+    """Run `pip install` in a virtual environment, with `words` as further arguments."""
     pip = [folder_of(environment, "scripts") / "python", "-m", "pip", "--disable-pip-version-check"]
-    # Few of the modules are ever imported, and compiling all takes longer than installing them.
+    # Few of the modules are ever imported, and compiling all takes longer than the installation.
     call(*pip, "--quiet", "install", "--no-compile", *words, **options)
 
 
 def install_pins(environment: Path, pins: str) -> None:
-    """Install exactly the files that have the hashes in `pins`."""
+    """Install the packages from the requirements file `pins`, and verify their hashes."""
     pip_install(environment, "--require-hashes", "-r", pins)
 
 
 def create(environment: Path, pins: str) -> None:
-    """Make or renew an environment with pinned packages, and `ringscope` from these sources."""
+    """Create or update a virtual environment, with the packages in `pins` and this checkout."""
     if not (environment / "installed").exists():
         check_wheels()
         try:
@@ -184,14 +196,14 @@ def create(environment: Path, pins: str) -> None:
     install_pins(environment, pins)
     pure = {**os.environ, "RINGSCOPE_PURE": "1"}
     pip_install(environment, "--no-deps", "--editable", ".", env=pure)
-    # The path in this file is UTF-8, which an older Python on Windows reads in its code page.
-    # A relative path has none of the letters that would suffer.
+    # The .pth file is UTF-8, but older Pythons on Windows read it in the local code page. A
+    # relative path avoids the problem, because it contains only ASCII.
     for link in folder_of(environment, "purelib").glob("*ringscope.pth"):
         link.write_text(os.path.relpath(ROOT / "backend", link.parent), encoding="ascii")
 
 
 def has_node() -> bool:
-    """Return whether a new enough Node is on the PATH."""
+    """Return whether a recent enough Node.js is on the PATH."""
     try:
         check = "npm", "run", "--silent", "check-node"
         return attempt(*check, cwd=FRONTEND, stderr=subprocess.DEVNULL)[0] == 0
@@ -200,7 +212,7 @@ def has_node() -> bool:
 
 
 def installed() -> None:
-    """Make the environment, with Node unless there is one."""
+    """Create or update `.venv`, and install Node.js into it if the system has no recent version."""
     pins, node = "requirements.txt", "frontend/node-requirements.txt"
     check_place(VENV)
     if is_stale(VENV / "installed", ROOT / pins, ROOT / node, ROOT / "pyproject.toml"):
@@ -213,7 +225,7 @@ def installed() -> None:
 
 
 def test_installed() -> None:
-    """Add what the tests need to the environment."""
+    """Install the test dependencies into `.venv`, unless they are up to date."""
     pins = "tests/requirements.txt"
     if is_stale(VENV / "test-installed", VENV / "installed", ROOT / pins):
         print("Installing what the tests need ...", flush=True)
@@ -222,7 +234,7 @@ def test_installed() -> None:
 
 
 def docs_installed() -> None:
-    """Make the environment of the documentation."""
+    """Create or update the virtual environment that builds the documentation."""
     environment, pins = ROOT / "build/docs-env", "docs/requirements.txt"
     check_place(environment)
     if is_stale(environment / "installed", ROOT / pins, ROOT / "pyproject.toml"):
@@ -235,9 +247,9 @@ def docs_installed() -> None:
 
 
 def compiled() -> None:
-    """Compile the kernels once, here, and not in every process that needs them first.
+    """Compile the kernels (the engine's inner loops) now, so that later processes need not.
 
-    The command returns at once unless a kernel has changed, or a constant that one reads.
+    `ringscope compile` returns at once unless a kernel, or a constant that it reads, has changed.
     """
     if is_stale(VENV / "compiled", VENV / "installed", *ROOT.glob("backend/ringscope/**/*.py")):
         call("ringscope", "compile")
@@ -245,8 +257,8 @@ def compiled() -> None:
 
 
 def page() -> None:
-    """Build the page.  `npm run build` is the whole recipe, here and in hatch_build.py."""
-    # A new environment may be that of another system, for which npm installs other programs.
+    """Build the dashboard if it is out of date, with `npm run build`, as hatch_build.py does."""
+    # Also rebuild for a new environment. It may be on another OS, where npm needs other binaries.
     if is_stale(PAGE, VENV / "pyvenv.cfg", *filter(Path.is_file, in_frontend())):
         print("Building the page ...", flush=True)
         call("npm", "run", "--silent", "build", cwd=FRONTEND)
@@ -254,12 +266,12 @@ def page() -> None:
 
 
 def setup() -> None:
-    """Do all that `ringscope serve` needs."""
+    """Compile the kernels and build the dashboard, so that `ringscope serve` is ready to start."""
     together(compiled, page)
 
 
 def run() -> None:
-    """Play a scenario on the dashboard, until Ctrl-C."""
+    """Start the server with the scenario in the PLAY setting, and serve until Ctrl-C."""
     setup()
     port = ["--port", SETTINGS["PORT"]] if SETTINGS["PORT"] else []
     call("ringscope", "serve", "--host", SETTINGS["HOST"], *port, "--demo", SETTINGS["PLAY"])
@@ -269,7 +281,7 @@ def run() -> None:
 
 
 def test_types() -> None:
-    """Run the linters, and check the types."""
+    """Run ruff's linter and format check, and mypy."""
     test_installed()
     call("ruff", "check", ".")
     call("ruff", "format", "--check", ".")
@@ -277,7 +289,7 @@ def test_types() -> None:
 
 
 def test_page() -> None:
-    """Check and test the page.  That reads only frontend, so it is repeated only after a change."""
+    """Run the dashboard's checks and unit tests, if `frontend` has changed since they passed."""
     page()
     if is_stale(VENV / "page-tested", PAGE, *filter(Path.is_dir, in_frontend())):
         # Prettier takes half a minute, and CI has already checked the files of a fresh clone.
@@ -289,7 +301,10 @@ def test_page() -> None:
 
 
 def as_in_a_shell(text: str) -> "list[str]":
-    """Return the words of a text with quotes and patterns; a backslash is part of a path."""
+    """Split `text` into arguments like a shell, with quotes and glob patterns.
+
+    A backslash is not an escape character, so that Windows paths work.
+    """
     words = shlex.shlex(text, posix=True)
     words.whitespace_split, words.escape, words.commenters = True, "", ""
     return [one for word in words for one in sorted(glob.glob(word)) or [word]]
@@ -301,20 +316,22 @@ def count_cores() -> int:
 
 
 def pytest(markers: str, *options: str, spare_workers: int = 1) -> None:
-    """Run the tests with these markers.  Without a browser the others run, which is no success.
+    """Run the tests that the marker expression `markers` selects, in parallel.
 
-    `spare_workers` are started beyond one for each core, for tests that wait for other processes.
+    If no browser is installed, the other tests still run, but the script then exits with an error.
+    `spare_workers` is the number of workers beyond one per core. They help if tests wait for other
+    processes.
     """
     lacks_browser, browser = attempt(
         "python", "-X", "utf8", "tests/browser/chromium.py", stdout=subprocess.PIPE
     )
     if lacks_browser:
         options += ("--ignore=tests/browser",)
-    # In each of hundreds of processes, numpy would start threads that spin and get no work.
+    # Otherwise numpy would start idle, spinning threads in each of hundreds of processes.
     settings = {**os.environ, "OPENBLAS_NUM_THREADS": "1", "RINGSCOPE_CHROMIUM": browser.strip()}
-    # An idle worker takes tests from the others, or one worker would get all browser tests.
+    # Idle workers steal tests from the others. Otherwise one worker would get all browser tests.
     parallel = "-n", min(count_cores() + spare_workers, MAX_WORKERS), "--dist", "worksteal"
-    # pytest would also load those that come with other packages, and rewrite all their modules.
+    # By default, pytest would also load the plugins of other packages and rewrite their modules.
     plugins = "--disable-plugin-autoload", "-pxdist", "-ppytest_cov", "-phypothesispytest"
     chosen = as_in_a_shell(SETTINGS["PYTEST"])
     # "-rfEs" names each failure and the reason of each skip.
@@ -333,7 +350,7 @@ def test() -> None:
 
 
 def test_slow() -> None:
-    """Run all other tests of behaviour: browsers, compilers, servers, searches and upgrades."""
+    """Run the slow tests, which cover browsers, compilers, servers, searches and upgrades."""
     together(compiled, page, test_installed)
     pytest(LANES["slow"])
 
@@ -345,13 +362,16 @@ def test_all() -> None:
 
 
 def release() -> None:
-    """Run the tests of Wine, fresh installations, other compilers, the site and the notebooks."""
+    """Run the release tests: Wine, fresh installations, other compilers, the site and notebooks."""
     together(compiled, page, test_installed)
     pytest(LANES["release"])
 
 
 def coverage() -> None:
-    """Show what the tests of `test-all` reach; compiled kernels count as not reached."""
+    """Run the quick and the slow tests with a coverage report.
+
+    Compiled kernels are reported as not covered.
+    """
     together(compiled, page, test_installed)
     pytest("not release", "--cov=ringscope", "--cov-report=term:skip-covered")
 
@@ -366,7 +386,7 @@ TARGETS = {
 
 
 def main(words: "list[str]") -> None:
-    """Make the targets among `words`, with the settings among them."""
+    """Run the targets in the command-line arguments `words`, which may also set NAME=value."""
     check_python()
     SETTINGS.update({name: os.environ[name] for name in SETTINGS if os.environ.get(name)})
     targets = []
@@ -381,7 +401,7 @@ def main(words: "list[str]") -> None:
             refuse(f"make.py takes {', '.join(known)}, but not {word}.")
     os.chdir(ROOT)
     os.environ["PATH"] = os.pathsep.join([str(folder_of(VENV, "scripts")), *os.get_exec_path()])
-    # Many containers set this.  Each process of the tests would compile all modules.
+    # Many containers set this, which would make every test process compile all modules again.
     os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
     signal.signal(signal.SIGINT, on_signal)
     signal.signal(signal.SIGTERM, on_signal)

@@ -1,7 +1,10 @@
-"""The `ringscope` command: `group` lists the commands, each other module has one or two.
+"""The `ringscope` command line, built with Click.
 
-Exit codes: 0 passed, 1 points were lost or a guarantee was violated, 2 invalid input, 130
-interrupted.
+Start with `group`, which lists the commands and imports their modules on demand. Each command
+module defines one or two commands, and `scenarios` has the options that they share.
+
+The exit code is 0 for a pass, 1 if points were lost or a guarantee was violated, 2 for invalid
+input, and 130 after Ctrl-C.
 """
 
 from ringscope.cli.group import main

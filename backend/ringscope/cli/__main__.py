@@ -1,4 +1,4 @@
-"""``python -m ringscope.cli``."""
+"""The entry point for `python -m ringscope.cli`."""
 
 from ringscope.cli import main
 

@@ -116,7 +116,7 @@ def bench(
     stderr = console_on(sys.stderr, highlight=False, markup=False)
 
     def announce(about: str) -> None:
-        """Print what is measured now; no animation, which would disturb the measurement."""
+        """Print the name of the current benchmark. An animation would disturb the measurement."""
         if stderr.is_terminal:
             stderr.print(f"measuring {about} ...", style="dim")
 
@@ -139,7 +139,12 @@ def bench(
 def references(
     program: Path | None, with_9000: Path | None
 ) -> tuple[Reference | None, Reference | None]:
-    """Return the C++ programs to compare with; raises `ReferenceFailedError` if one fails."""
+    """Check the course's C++ programs by running them, and return them as benchmark references.
+
+    `program` is the normal build, and `with_9000` is a build that makes 9,000 inserts. The result
+    has the same order, with None for a path that is None. Raises `ReferenceFailedError` if a
+    program does not work.
+    """
     with TemporaryDirectory(prefix="ringscope-bench-") as scratch:
         folder = Path(scratch)
         known = None if program is None else recognise(program, folder / "100", perf_counter)
@@ -155,10 +160,10 @@ def references(
 
 
 def print_results(results: BenchmarkResults) -> None:
-    """Show ratios, figures, the machine, and what is missing."""
+    """Print the benchmark tables, a description of the machine, and what was not measured."""
     console = console_on(sys.stdout, highlight=False)
     if not console.is_terminal:
-        console.width = 150  # wide enough for the notes
+        console.width = 150  # This is wide enough for the notes.
     titles = {
         "ratio": "Times as fast as the reference",
         "against": "Times as fast as the other installation",

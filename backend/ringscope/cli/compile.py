@@ -1,4 +1,4 @@
-"""`ringscope compile`: do now all the compiling that first runs would wait for."""
+"""`ringscope compile`: compile the kernels ahead of time, so that the first runs start quickly."""
 
 import click
 

@@ -1,4 +1,4 @@
-"""`ringscope debug`: stop a student's C++ in a debugger, at any moment of a run."""
+"""`ringscope debug`: replay a run of a student's C++ in a debugger, up to a chosen point."""
 
 import os
 import shlex
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from ringscope.nodes.loading.sources import NodeSources
     from ringscope.simulation.run_name import RunName
 
-#: A folder with this file may be filled again.
+#: This file marks an output folder as written by Ringscope, so it may be overwritten.
 _MARK = "RINGSCOPE_SEED"
 
 
@@ -101,7 +101,8 @@ def debug(
         click.echo(f"For VS Code, copy {shlex.quote(str(out / LAUNCH))} into the folder .vscode.")
         return
     os.chdir(out)
-    os.execvp(debugger, debugger_command(debugger))  # so that Ctrl-C reaches only the debugger
+    # Replace this process, so that Ctrl-C reaches only the debugger.
+    os.execvp(debugger, debugger_command(debugger))
 
 
 def _describe(stop: "Stop") -> str:
@@ -113,7 +114,10 @@ def _describe(stop: "Stop") -> str:
 
 
 def _home_of(sources: "NodeSources", named: Path, out: Path) -> Path:
-    """Return the student's folder with these sources; for a zip or an old version, a copy."""
+    """Return the student's folder that contains `sources`.
+
+    For a zip file or an older version of the code, the sources are copied into `out` instead.
+    """
     from ringscope.nodes.cpp.folder import folder_of
 
     if home := folder_of(sources, named):

@@ -1,6 +1,7 @@
-"""Output formats of `grade-log`: tables on a terminal, and those of `ringscope.grader.reports`.
+"""The output formats of `ringscope grade-log`.
 
-Everything that comes from a log is untrusted until it is escaped for the format.
+This module implements the text format, and `ringscope.grader.reports` has the others. All text from
+a student's log is untrusted, and must be escaped for the output format.
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -33,7 +34,11 @@ from ringscope.phrasing import escape_unprintable
 
 
 def write_text(grades: Iterable[GradedLogSet], out: TextIO) -> None:
-    """Write up to three sets check by check, more as a row each with a summary."""
+    """Write the grades as text tables.
+
+    Up to three log sets are shown check by check. With more, each set gets one row, followed by a
+    summary of the class.
+    """
     console = console_on(out, width=None if out.isatty() else 120, highlight=False)
     rest = iter(grades)
     first = list(islice(rest, 4))
@@ -41,7 +46,7 @@ def write_text(grades: Iterable[GradedLogSet], out: TextIO) -> None:
         _print_class(console, [*first, *rest])
         return
     for grade in first:
-        if grade.problem is None:  # otherwise it is printed to stderr
+        if grade.problem is None:  # A problem is printed to stderr elsewhere.
             _print_set(console, grade)
 
 
@@ -65,7 +70,10 @@ def _print_set(console: Console, grade: GradedLogSet) -> None:
 
 
 def print_what_to_mend(console: Console, causes: Sequence[ToMend], scope: str = "") -> None:
-    """Print the distinct causes of lost points, if there are any."""
+    """Print a numbered list of the causes of lost points, or nothing if there are none.
+
+    `scope` is appended to the heading, as in " for the strict rubric".
+    """
     if causes:
         console.print(f"[bold]What to mend{scope}[/]")
     for number, one in enumerate(causes, start=1):
@@ -110,7 +118,7 @@ def _safe(text: str) -> str:
     return escape(escape_unprintable(text))
 
 
-#: Every format by name.
+#: The function that writes each format, by the format's name.
 FORMATS: dict[str, Callable[[Iterable[GradedLogSet], TextIO], None]] = {
     "text": write_text,
     "json": write_json,

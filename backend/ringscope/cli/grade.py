@@ -1,4 +1,4 @@
-"""`ringscope grade`, by the course's rules over one seed or many, and `ringscope lesson`."""
+"""The commands `ringscope grade`, which applies the course's rules, and `ringscope lesson`."""
 
 from collections.abc import Generator, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager, suppress
@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from ringscope.simulation.run_name import RunName
 
 MAX_SEEDS = 1_000_000
-#: Below this many runs starting further processes costs more than it saves.
+#: With fewer runs than this, starting worker processes costs more time than it saves.
 WORTH_PROCESSES = 40
 
 
@@ -105,7 +105,10 @@ def grade(
 def _decide(
     runs: "Sequence[RunName]", reports: list[Report], jobs: int | None, explains: bool
 ) -> "tuple[list[Report], list[Standing]]":
-    """Return the reports as the official runs of C++ decide them, and the students' standings."""
+    """Confirm the grades of C++ solutions with official runs, which use the course's own driver.
+
+    Returns the final reports and the current grade (`Standing`) of each student's solution.
+    """
     scenarios = [run.scenario for run in runs]
     if not any(scenario.code for scenario in scenarios):
         return reports, []
@@ -120,7 +123,8 @@ def _decide(
 
         def on_progress(standing: "Standing") -> None:
             show(standing)
-            # The build leaves a core idle, and `print_remarks` finds these results in the cache.
+            # The build leaves a core idle, so we use it for the memory check. `print_remarks` later
+            # finds the results in the cache.
             while unexamined:
                 examiner.submit(find_luck, unexamined.pop())
 
@@ -180,7 +184,10 @@ def _print_first_violation(reports: Sequence[Report]) -> None:
 def _print_interrupted(
     scenarios: "Sequence[Scenario]", reports: Sequence[Report], as_json: bool, has_cpp: bool
 ) -> None:
-    """Print the seeds that are done. C++ has not passed, since nothing has confirmed it."""
+    """Print the results of the seeds that were finished before Ctrl-C.
+
+    A C++ solution is not reported as passed, because the official runs have not confirmed it.
+    """
     from ringscope.course.campaign import needs_confirmation
 
     if has_cpp:
@@ -202,7 +209,7 @@ def _print_interrupted(
 
 
 def common_seed(scenarios: "Sequence[Scenario]") -> int:
-    """Return the seed that all scenarios agree on."""
+    """Return the seed that all scenarios share. Raises `BadInput` if their seeds differ."""
     seeds = {scenario.seed: scenario.name for scenario in scenarios}
     if len(seeds) > 1:
         (one, first), (other, second) = list(seeds.items())[:2]
@@ -214,7 +221,10 @@ def common_seed(scenarios: "Sequence[Scenario]") -> int:
 
 
 def number_range(text: str, option: str = "--seeds") -> range:
-    """Return the numbers of `A-B`, both included, or a single one; `option`: named in errors."""
+    """Parse "A-B", which includes both ends, or a single number, into a range.
+
+    Raises `BadInput` if the text is invalid or the range is too long. The message names `option`.
+    """
     try:
         first, last = read_range(text, 0, MAX_SEED)
     except UnreadableError as error:
@@ -225,7 +235,10 @@ def number_range(text: str, option: str = "--seeds") -> range:
 
 
 def processes_for(scenarios: "Sequence[Scenario]", seeds: Sequence[int], jobs: int | None) -> int:
-    """Return how many of up to `jobs` processes are worth starting."""
+    """Return how many processes to use for running every scenario with every seed.
+
+    The result is 1 for small amounts of work, and at most `jobs`. None means one job per core.
+    """
     if len(seeds) * len(scenarios) < WORTH_PROCESSES:
         return 1
     return min(jobs or usable_cores(), len(seeds))
@@ -234,9 +247,10 @@ def processes_for(scenarios: "Sequence[Scenario]", seeds: Sequence[int], jobs: i
 def grade_seeds(
     scenarios: "Sequence[Scenario]", seeds: Sequence[int], jobs: int | None, dask: str | None = None
 ) -> Generator[Report, None, None]:
-    """Yield the report of every seed, in order, computed by up to `jobs` processes or by `dask`.
+    """Grade the scenarios with each seed, and yield one report per seed, in order.
 
-    A caller that stops early must close the generator, which ends the processes.
+    The work runs in up to `jobs` processes, or on the Dask cluster at the address `dask`. A caller
+    that stops early must close the generator, to end the processes.
     """
     from ringscope.course.campaign import grade_seed
 
@@ -253,14 +267,14 @@ def grade_seeds(
 
 
 def run_ids(scenarios: "Sequence[Scenario]", seed: int) -> dict[str, str]:
-    """Return the id of the run of each scenario with this seed, by name."""
+    """Return the run id that each scenario has with `seed`, keyed by scenario name."""
     from ringscope.scenario.run_id import run_id
 
     return {scenario.name: run_id(scenario, seed) for scenario in scenarios}
 
 
 def report_json(report: Report, runs: Mapping[str, str]) -> str:
-    """Return a report as one line of JSON; `runs`: the id of each run."""
+    """Return a report as one line of JSON. `runs` maps scenario names to run ids."""
     fields = ("id", "points", "max", "passed", "reason")
     value: dict[str, object] = {"seed": report.seed}
     for name, section in ("mp1", report.mp1), ("mp2", report.mp2):
@@ -282,20 +296,28 @@ def report_json(report: Report, runs: Mapping[str, str]) -> str:
 
 
 def print_standings(names: "Sequence[RunName]", err: bool) -> None:
-    """Grade each solution that was named in place of a scenario, and print where it stands."""
+    """Print the current grade and advice for each course solution that was given as CONF.
+
+    Entries of `names` that refer to a scenario file are skipped. If `err` is true, the output goes
+    to stderr.
+    """
     for name in names:
         if (code := name.scenario.code) and name.scenario.name == code.name:
             from ringscope.grader import is_for_the_course, standing_of
             from ringscope.scenario import ScenarioError
 
             if is_for_the_course(code):
-                with suppress(ScenarioError):  # the run that was asked for may still be possible
+                # Even if grading fails, the requested run may still work.
+                with suppress(ScenarioError):
                     _print_lines(standing_of(code, name.membership, remembers=True), err)
 
 
 @contextmanager
 def advice_if_unbuilt(is_shown: bool) -> Iterator[None]:
-    """Let the errors of a solution that does not build follow the usual two lines."""
+    """Print a short heading with the first error's location if the block raises a C++ build error.
+
+    The exception is always re-raised. Nothing is printed unless `is_shown` is true.
+    """
     try:
         yield
     except Exception as error:
@@ -354,7 +376,10 @@ def lesson(files: tuple[Path, ...]) -> None:
 
 
 def _failure_of(conf: str, file: str, step: int) -> str:
-    """Return after how many schedules the page would find a failure of the scenario."""
+    """Run a failure search on `conf`, and return a sentence that says how many schedules it took.
+
+    Raises `BadInput` if no failure is found.
+    """
     from ringscope.hunting import RandomSchedules, search
     from ringscope.scenario import parse_scenario
 

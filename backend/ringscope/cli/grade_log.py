@@ -1,4 +1,4 @@
-"""`ringscope grade-log`: grades the logs of students."""
+"""`ringscope grade-log`: grade the logs that students' programs have written."""
 
 import errno
 import os
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     Writer = Callable[[Iterable[GradedLogSet], TextIO], None]
     Save = Callable[[Iterable[GradedLogSet], Writer], None]
 
-#: From this number of log sets, or bytes of logs, on, more processes are worth starting.
+#: Worker processes are started only for at least this many log sets, or this many bytes of logs.
 WORTH_PROCESSES = 40
 WORTH_PROCESSES_BYTES = 50_000_000
 
@@ -115,12 +115,13 @@ def grade_log(
         owned = zip(students, graded, strict=True)
         sheet = grader.MarkSheet.of_logs(owned, found.roster, choices, found.inventory, maxima)
         sets = sheet.list_final_sets(graded)
-        if len({shown.path for shown in sets}) > 1:  # corrections may have added students
+        if len({shown.path for shown in sets}) > 1:  # Corrections may have added students.
             save = _destination(form, out, may_be_many=True)
         problems = _report(sheet, sets, form, save)
     except grader.IntakeError as error:
         raise BadInput(str(error)) from None
-    if found.inventory is None and not choices.corrections:  # advice for staff would not help
+    # This is not a class, so advice for staff would not help.
+    if found.inventory is None and not choices.corrections:
         problems = [f"{shown.path}: {shown.problem}" for shown in sets if shown.problem] or problems
     finish_grading(context, sets, problems)
 
@@ -145,7 +146,10 @@ def _grade_all(
 def _report(
     sheet: "MarkSheet", sets: "Sequence[GradedLogSet]", form: str, save: "Save"
 ) -> list[str]:
-    """Write the final grades, and return what staff have to settle; raises `IntakeError`."""
+    """Write the final grades with `save`, and return the problems that staff must resolve.
+
+    Raises `IntakeError` if the table for the learning platform cannot be created.
+    """
     from ringscope.cli.formats import FORMATS
     from ringscope.grader import IntakeError, platform_tables, write_junit, write_platform_table
 
@@ -156,7 +160,8 @@ def _report(
             if table.problem:
                 raise IntakeError(table.problem)
             remarks, problems = remarks + table.account, problems + table.problems
-    print_account(remarks, [])  # what an import will do, before there is a table for it
+    # Describe the effect of an import before writing the table that would be imported.
+    print_account(remarks, [])
     if form == "gradescope" and sheet.choices.assignments:
         sets = [shown for shown in sets if shown.kind in (None, *sheet.choices.assignments)]
     if all(shown.problem for shown in sets):
@@ -169,7 +174,7 @@ def _report(
 
 
 def shares(found: "Sequence[LogSet]", jobs: int) -> tuple[int, int]:
-    """Return how many of up to `jobs` processes are worth starting, and the batch size of each."""
+    """Return the number of processes (at most `jobs`) and the batch size for grading these logs."""
     size = sum(one.size for one in found)
     if len(found) < 2 or (len(found) < WORTH_PROCESSES and size < WORTH_PROCESSES_BYTES):
         return 1, 1
@@ -177,7 +182,11 @@ def shares(found: "Sequence[LogSet]", jobs: int) -> tuple[int, int]:
 
 
 def _destination(form: str, out: Path | None, may_be_many: bool) -> "Save":
-    """Return the function that writes grades to the chosen output, which is checked first."""
+    """Check the output path `out`, and return a function that writes grades to it.
+
+    If `out` is None, the function writes to stdout. `may_be_many` means that there are several
+    submissions, for which the Gradescope format needs a folder.
+    """
     from ringscope.grader import GRADESCOPE_FILE, write_gradescope_folders
 
     if form == "gradescope":
@@ -199,11 +208,12 @@ def _destination(form: str, out: Path | None, may_be_many: bool) -> "Save":
     if not file.parent.is_dir():
         raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), str(file))
     check_output(file, form)
-    special = file.exists() and not file.is_file()  # such as /dev/stdout
+    special = file.exists() and not file.is_file()  # An example is /dev/stdout.
     place = file if special else file.with_name(f"{file.name}.{os.getpid()}.unfinished")
 
     def write_file(grades: "Iterable[GradedLogSet]", write: "Writer") -> None:
-        # To a temporary file first: the output may be one of the logs, or an older report.
+        # Write to a temporary file first, because the output may be an input log or an older
+        # report.
         with open(place, "w", encoding="utf-8", newline="\n") as stream:
             write(grades, stream)
         if not special:

@@ -1,4 +1,7 @@
-"""`ringscope grade-program`, and `ringscope autograder`, which lets a platform run it."""
+"""The commands `ringscope grade-program` and `ringscope autograder`.
+
+The first builds, runs and grades submissions. The second packages it for a grading platform.
+"""
 
 import os
 import shutil
@@ -40,7 +43,7 @@ if TYPE_CHECKING:
         Submission,
     )
 
-#: Formats with the grade of one student.
+#: Output formats that can hold the grade of only one student.
 _OF_ONE = ("gradescope", "prairielearn", "github")
 _RULES = (
     click.option(
@@ -101,7 +104,7 @@ _RULES = (
 
 
 def _rules_options(command: Callable[..., None]) -> Callable[..., None]:
-    """Add the options that decide points."""
+    """Decorate a command with the options that affect the points, such as --runs and --time."""
     for option in reversed(_RULES):
         command = option(command)
     return command
@@ -129,7 +132,7 @@ def _batch_options(
 
 
 def _assignments(kind: Any, skeleton: Path | None) -> "list[Assignment]":
-    """Return those that the course has named, if any."""
+    """Return the assignments that `--kind` or the skeleton selects, or [] if neither does."""
     from ringscope.grader import read_skeleton
 
     if kind == "auto":
@@ -242,7 +245,8 @@ def grade_program(
                 "for a class, or --student NAME if all is the work of one"
             )
         if students > 1 and not (book or form or out) and os.access(".", os.W_OK):
-            # An existing book has the corrections, in whatever order its folders are named now.
+            # Prefer an existing grade book, because it holds the corrections. The folders may have
+            # been given in another order when it was created.
             books = [Path(f"{folder.resolve().stem}-grades") for folder in folders]
             book = next(filter(Path.exists, books), books[0])
         if (
@@ -291,7 +295,10 @@ def _grade(
     form: str,
     file: TextIO,
 ) -> "GradeBook":
-    """Grade and write; text and JSON appear as soon as a grade is known."""
+    """Grade all submissions, write the output, and return the grade book.
+
+    Text, and JSON where possible, is written as soon as each grade is known.
+    """
     from ringscope.grader import BOOK_FORMATS, IMPORTERS, Batch, GradeBook, counting_logs
 
     submissions = found.submissions
@@ -302,13 +309,14 @@ def _grade(
             "as root with these in a folder of mode 700.",
             err=True,
         )
-    # A line of JSON is final at once, unless a correction or a second submission may change it.
+    # A grade can be streamed as JSON only if no correction or second submission can change it.
     people = [who.key for submission in submissions for who in submission.student.people]
     is_streamed = form == "json" and not choices.corrections and len({*people}) == len(people)
     grades = []
     with (
         progress("grading", len(submissions)) as advance,
-        closing(batch.grades()) as coming,  # in any case, so that no program outlives this command
+        # Always close the generator, so that no student's program outlives this command.
+        closing(batch.grades()) as coming,
     ):
         for grade in counting_logs(coming, submissions, options, logs):
             grades.append(grade)
@@ -322,7 +330,8 @@ def _grade(
         print_summary(book, file)
     is_notable = found.roster or choices.corrections or found.inventory.is_notable
     if is_notable or form in ("text", *IMPORTERS):
-        print_account(book.account, [])  # what an import will do, before there is a table for it
+        # Describe the effect of an import before writing the table that would be imported.
+        print_account(book.account, [])
     if folder:
         folder.write(book)
         kept = f"; {len(batch.unchanged)} unchanged kept their runs" if batch.unchanged else ""
@@ -333,7 +342,7 @@ def _grade(
 
 
 def _exposed(options: "BatchOptions") -> list[Path]:
-    """Return the secrets that the user of programs may read, if a test is to stay hidden."""
+    """Return the secret files that students' programs could read, or [] if no test is hidden."""
     from ringscope.grader import is_readable_by_programs
 
     has_hidden = any(test.hidden for test in options.tests.test)

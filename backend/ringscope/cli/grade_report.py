@@ -23,13 +23,17 @@ if TYPE_CHECKING:
     from ringscope.scenario import Scenario
     from ringscope.simulation.run_name import RunName
 
-#: Later checks of a scenario build on earlier ones, so more reasons would only repeat these.
+#: The maximum number of reasons to print per scenario. Later checks depend on earlier ones, so more
+#: reasons would be repetitive.
 _MAX_REASONS = 2
 
 
 @contextmanager
 def confirmation_progress() -> "Iterator[Callable[[Standing], None]]":
-    """Return a context with a function that shows how far a pending confirmation is."""
+    """Provide a callback that shows the progress of the official runs that confirm a C++ grade.
+
+    The callback takes the latest `Standing`. Any progress bar is closed when the block ends.
+    """
     with ExitStack() as bars:
         advance: Callable[[], object] | None = None
         total = 0
@@ -58,7 +62,11 @@ def confirmation_progress() -> "Iterator[Callable[[Standing], None]]":
 
 
 def print_advice(standing: "Standing | None", runs: "Sequence[RunName]") -> None:
-    """Print what to fix in the code of `runs`. Exact lines come before possible causes."""
+    """Print what the student should fix in the code that `runs` use.
+
+    Compiler warnings come first, because they name exact lines. The likely causes of lost points
+    from `standing` follow.
+    """
     causes = (*standing.warnings, standing.next) if standing else ()
     print_remarks(runs[0].scenario, {cause.place for cause in causes if cause and cause.place})
     if standing is None:
@@ -77,11 +85,12 @@ def print_scenarios(
     live_report: Report,
     has_advice: bool = False,
 ) -> None:
-    """Print a line for each scenario, and below it the checks that have not passed.
+    """Print a line for each scenario, followed by the checks that did not pass.
 
     Args:
+        reports: One report per seed.
         live_report: The first report as it was before any official runs changed it.
-        has_advice: Whether advice was printed. It has the first error of the code already.
+        has_advice: Whether advice was printed. If so, the code's first error is not repeated.
     """
     from ringscope.course.campaign import sections_by_scenario
     from ringscope.scenario.run_id import run_id
@@ -111,7 +120,10 @@ def print_scenarios(
 
 
 def _of_scenario(scenario: "Scenario", report: Report, section: Section, is_first: bool) -> Report:
-    """Return a report with the checks of one scenario; `mp1` has those with points."""
+    """Return a report with only the checks of one scenario.
+
+    The checks with points are stored in `mp1`, whichever assignment they belong to.
+    """
     prefixes = [scenario.name, *([scenario.capabilities.name] if is_first else [])]
     properties = [check for check in report.properties if check.id.rpartition(".")[0] in prefixes]
     return Report(report.seed, section, Section.of(()), properties, report.unchecked)
@@ -138,7 +150,7 @@ def _describe_lost_checks(report: Report, has_advice: bool, printed: set[str]) -
 
 
 def print_verdict(reports: Sequence[Report], standings: "Sequence[Standing]") -> None:
-    """Print the last line, which for C++ says what the course's driver has confirmed."""
+    """Print the final verdict line. For C++, it includes the result of the official runs."""
     summaries = [
         f"{standing.source}: {found.summary}" if len(standings) > 1 else found.summary
         for standing in standings
@@ -151,7 +163,7 @@ def print_verdict(reports: Sequence[Report], standings: "Sequence[Standing]") ->
 
 
 class Rate(NamedTuple):
-    """How often something passed, with its 95 % interval after Wilson."""
+    """A pass rate, which is printed with its 95% Wilson confidence interval."""
 
     passed: int
     total: int
@@ -165,12 +177,12 @@ class Rate(NamedTuple):
 
 
 def full_marks(report: Report) -> bool:
-    """Return whether no point was lost."""
+    """Return whether every MP1 and MP2 check in the report passed."""
     return all(check.passed for check in (*report.mp1.checks, *report.mp2.checks))
 
 
 def print_report(report: Report) -> None:
-    """Show the checks of one seed with points and reasons."""
+    """Print tables of the checks for one seed, with points and reasons."""
     console = console_on(sys.stdout)
     console.print(f"Seed {report.seed}", highlight=False)
     titles = ("MP1 membership", report.mp1), ("MP2 key-value store", report.mp2)
@@ -194,7 +206,10 @@ def _properties_table(report: Report) -> "Table":
 
 
 def checks_table(title: str, section: Section, safe: Callable[[str], str] | None = None) -> "Table":
-    """Return a table of checks; `safe` makes a reason harmless for a terminal."""
+    """Return a table of the checks in `section`, with their points and reasons.
+
+    `safe` escapes each reason for the terminal. By default, only Rich markup is escaped.
+    """
     from rich.markup import escape
     from rich.table import Table
 
@@ -210,7 +225,7 @@ def checks_table(title: str, section: Section, safe: Callable[[str], str] | None
 
 
 def print_summary(reports: Sequence[Report]) -> None:
-    """Print how often each check has passed."""
+    """Print a table of how often each check passed across the seeds."""
     from rich.markup import escape
     from rich.table import Table
 
@@ -234,7 +249,11 @@ def print_summary(reports: Sequence[Report]) -> None:
 
 
 def by_check(reports: Sequence[Report]) -> dict[str, list[tuple[int, Check]]]:
-    """Return seed and result of every check, numbering equal ids within a report."""
+    """Group the checks of all reports by check id, as lists of (seed, check).
+
+    If an id occurs again in the same report, it gets a suffix such as " (2)". Properties that a run
+    did not check are left out.
+    """
     results: dict[str, list[tuple[int, Check]]] = {}
     for report in reports:
         seen: Counter[str] = Counter()

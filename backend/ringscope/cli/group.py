@@ -1,4 +1,7 @@
-"""The group of commands; turns each failure into one sentence and an exit code."""
+"""The `ringscope` command group, which loads commands lazily and handles their errors.
+
+Every error is reported as a short message and an exit code, without a traceback.
+"""
 
 import errno
 import os
@@ -20,8 +23,8 @@ from ringscope.system.files import is_closed_pipe, reason_of
 if TYPE_CHECKING:
     from rich.console import Console
 
-#: By command: its module in this package, and its short help.  A module is imported when one of its
-#: commands is called, so that `--help` is fast.
+#: The module and the short help of each command. A module is imported only when one of its commands
+#: is called, which keeps `--help` fast.
 COMMANDS = {
     "autograder": ("grade_program", "Write the package with which a platform grades."),
     "bench": ("bench", "Measure how fast Ringscope is."),
@@ -40,8 +43,8 @@ COMMANDS = {
     "verify": ("run", "Check that a scenario runs exactly the same twice."),
     "why": ("why_export", "Explain why something happened in a run."),
 }
-#: The commands that `--help` describes, by what people come to do; it only names the others.  Each
-#: has its everyday options, which its own help lists first.
+#: The commands that `ringscope --help` describes, grouped by task. Other commands are only named.
+#: Each command maps to its most common options, which its own help lists first.
 EVERYDAY: dict[str, dict[str, tuple[str, ...]]] = {
     "Watch and explain a run": {
         "serve": ("--demo", "--port", "--membership"),
@@ -58,7 +61,7 @@ EVERYDAY: dict[str, dict[str, tuple[str, ...]]] = {
         "debug": ("--node", "--tick", "--peer", "--message"),
     },
 }
-#: By command: the page of the manual, in `docs`, that its help names instead of the reference.
+#: The manual page, relative to `docs`, that each command's help refers to.
 MANUAL_PAGES = {
     "autograder": "how-to/autograder.md",
     "bench": "performance.md",
@@ -100,24 +103,25 @@ roster_option = click.option(
 
 
 def console_on(stream: TextIO, **options: Any) -> "Console":
-    """Return a console for tables; into a file or a pipe it draws the same on every system."""
+    """Return a Rich console for `stream`. Its output to files and pipes is the same on every OS."""
     from rich.console import Console
 
     legacy_windows = None if stream.isatty() else False
-    # A user's key such as :smile: stays that text.
+    # Emoji codes are off, so that a user's key such as :smile: is printed as it is.
     return Console(file=stream, legacy_windows=legacy_windows, emoji=False, **options)
 
 
 def exit_code_of(outcome: str) -> int:
-    """Return the exit code for the outcome of a verdict; an undecided run is no success."""
+    """Return exit code 0 if a verdict's outcome is "passed", and 1 if it is failed or undecided."""
     return PASSED if outcome == "passed" else FAILED
 
 
 def refuse_options(reason: str, *names: str) -> None:
-    """Raise `BadInput` if one of these parameters was given, although for `reason` it is unused.
+    """Raise `BadInput` if the user gave one of the options in `names`, which cannot be honoured.
 
-    Call this only if obeying the option would change the result. Otherwise print a warning, so
-    that a script which passes the option keeps working.
+    `names` are parameter names, and `reason` starts the error message. Call this only if honouring
+    the option would change the result. Otherwise print a warning, so that scripts which pass the
+    option keep working.
     """
     context = click.get_current_context()
     for one in context.command.params:
@@ -126,7 +130,7 @@ def refuse_options(reason: str, *names: str) -> None:
 
 
 def _warn_of_ignored_options(reason: str, *names: str) -> None:
-    """Print a warning for each of these parameters that was given, but has no effect."""
+    """Print a warning with `reason` for each option in `names` that is on the command line."""
     context = click.get_current_context()
     for param in context.command.params:
         if param.name in names and context.get_parameter_source(param.name) is _GIVEN:
@@ -134,7 +138,7 @@ def _warn_of_ignored_options(reason: str, *names: str) -> None:
 
 
 def edition_option(default: str) -> Callable[[Callable[..., None]], Callable[..., None]]:
-    """Return the option that chooses among the course's grading scripts."""
+    """Return a decorator that adds `--edition`, the version of the course's grading scripts."""
     from ringscope.course.editions import EDITIONS
 
     editions, words = click.Choice([*EDITIONS]), "Edition of the course's grading scripts."
@@ -142,7 +146,7 @@ def edition_option(default: str) -> Callable[[Callable[..., None]], Callable[...
 
 
 class BadInput(click.ClickException):
-    """Invalid input of the user, described in one sentence."""
+    """An error in the user's input, which is shown as a one-sentence message with exit code 2."""
 
     exit_code = 2
 
@@ -154,10 +158,10 @@ class Interrupted(click.ClickException):
 
 
 class Command(ReadingCommand):
-    """A command whose help begins with its everyday options."""
+    """A command whose help lists its most common options first."""
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """Write the everyday options, and then the others."""
+        """Write the options in `EVERYDAY` first, and the rest under "More options"."""
         options = (one for one in self.get_params(ctx) if isinstance(one, click.Option))
         rows = {one.opts[0]: row for one in options if (row := one.get_help_record(ctx))}
         everyday = (flag for some in EVERYDAY.values() for flag in some.get(str(self.name), ()))
@@ -170,16 +174,19 @@ class Command(ReadingCommand):
 
 
 class LazyGroup(click.Group):
-    """Finds commands when they are called, and turns each failure into a sentence and a code."""
+    """A command group that imports each command on demand and turns errors into short messages."""
 
     command_class = Command
 
     def list_commands(self, ctx: click.Context) -> list[str]:
-        """Name all commands."""
+        """Return the names of all commands, without importing them."""
         return list(COMMANDS)
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
-        """Return a command, which its module adds to this group."""
+        """Import the command's module, which registers the command, and return the command.
+
+        Returns None if there is no command with that name.
+        """
         if cmd_name in COMMANDS:
             import_and_freeze(f"ringscope.cli.{COMMANDS[cmd_name][0]}")
         command = super().get_command(ctx, cmd_name)
@@ -188,7 +195,7 @@ class LazyGroup(click.Group):
         return command
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """Write the commands without importing them."""
+        """Write the list of commands for `--help`, without importing them."""
         width = max(len(name) for some in EVERYDAY.values() for name in some)
         for purpose, some in EVERYDAY.items():
             with formatter.section(purpose):
@@ -198,14 +205,14 @@ class LazyGroup(click.Group):
             formatter.write_text(", ".join(others))
 
     def invoke(self, ctx: click.Context) -> Any:
-        """Run the command."""
+        """Run the chosen command, and convert its exceptions to a message and an exit code."""
         sys.stdout, sys.stderr = _prepared(sys.stdout), _prepared(sys.stderr)
         try:
             with redirect_stdout(ResultStream(sys.stdout)):
                 try:
                     return super().invoke(ctx)
                 finally:
-                    sys.stdout.flush()  # here, where a full disk gets its sentence
+                    sys.stdout.flush()  # Flush here, so that a full disk is handled below.
         except (click.ClickException, click.exceptions.Exit, click.Abort):
             raise
         except KeyboardInterrupt:
@@ -240,13 +247,17 @@ class LazyGroup(click.Group):
 
 
 def _prepared(stream: TextIO | None) -> TextIO:
-    """Return a standard stream that takes any text; into a file it writes the same everywhere."""
-    if stream is None:  # closed by the parent process
+    """Configure stdout or stderr for any Unicode text, and return the stream.
+
+    A terminal replaces characters that it cannot show. Files and pipes get UTF-8 and LF on every
+    OS.
+    """
+    if stream is None:  # The parent process has closed the stream.
         return open(os.devnull, "w", encoding="utf-8", errors="replace")
     if isinstance(stream, TextIOWrapper):
         if stream.isatty():
             stream.reconfigure(errors="replace")
-        else:  # Windows would take a code page and CR LF, and JSON must be UTF-8
+        else:  # Windows defaults to a code page and CR LF, but JSON must be UTF-8.
             stream.reconfigure(encoding="utf-8", errors=stream.errors, newline="\n")
     return stream
 
@@ -260,7 +271,7 @@ def _describe(error: OSError) -> str:
 
 
 def _discard_results() -> None:
-    """Drop what standard output could not write, or Python would complain again at exit."""
+    """Redirect stdout to the null device, so that Python's final flush does not fail again."""
     os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
 
 

@@ -1,4 +1,4 @@
-"""`ringscope hunt`: the failure search."""
+"""`ringscope hunt`: search for runs that violate a guarantee, and save them as scenarios."""
 
 import sys
 from collections.abc import Iterator
@@ -39,7 +39,7 @@ if TYPE_CHECKING:
     from ringscope.scenario import Scenario
     from ringscope.simulation.run_name import RunName
 
-#: Default address of a local server.
+#: The default URL of a local server, which is used for links to findings.
 SERVER = "http://127.0.0.1:5000"
 NO_PROOF = "None of these schedules violates a guarantee. That is no proof: others may."
 _DEFAULT_OPERATIONS = 50
@@ -147,7 +147,7 @@ def hunt(
             is_stopped = True
             click.echo("stopped by Ctrl-C", err=True)
         except ScenarioError:
-            if tried.broken:  # the error must not hide these
+            if tried.broken:  # Show the violations found so far, despite the error.
                 console_on(sys.stderr).print(_table(tried))
             raise
     played = tried.schedules.total()
@@ -189,7 +189,7 @@ def _plan(
 
 
 def _report(finding: "Finding", out: Path, as_json: bool, searched: "RunName") -> None:
-    """Print a finding and save it to a file."""
+    """Save a finding as a `.conf` file in the folder `out`, and print it."""
     from ringscope.scenario.run_id import run_link
 
     name = f"{finding.broken.property}-{finding.schedule}"
@@ -202,14 +202,18 @@ def _report(finding: "Finding", out: Path, as_json: bool, searched: "RunName") -
         click.echo(msgspec.json.encode(fields))
         return
     click.echo(finding.summary)
-    # The file has all of the name but the code.
+    # The saved file includes the membership and the rules, so the command only needs the node.
     found = replace(searched.with_source(look_up(path)), membership=None, rules=None)
     click.echo(f"Written to {path}; see it with {found.command('run', '--properties')}")
     click.echo(f"Ask why with {found.command('why', '--violated', finding.broken.property)}\n")
 
 
 def _report_coverage(tried: "SearchProgress", is_asked: bool, as_json: bool) -> None:
-    """Print what the search has checked; without a violation, also what it has reached."""
+    """Print what the search has checked.
+
+    If `is_asked` (--coverage) or if nothing was violated, also print which situations and code the
+    search has reached.
+    """
     from ringscope.hunting.coverage import SHORT_REPORT_GAPS
 
     coverage, is_clean = tried.coverage, bool(tried.schedules) and not tried.broken
@@ -230,7 +234,7 @@ def _report_coverage(tried: "SearchProgress", is_asked: bool, as_json: bool) -> 
 
 
 def _writable(folder: Path, name: str, conf: str) -> Path:
-    """Return the file for a finding: a numbered name if the plain one holds anything else."""
+    """Return the path for a finding, adding a number if `name.conf` exists with other content."""
     path, number = folder / f"{name}.conf", 1
     while path.exists() and not (path.is_file() and path.read_text("utf-8", "replace") == conf):
         path = folder / f"{name}-{(number := number + 1)}.conf"
@@ -239,7 +243,7 @@ def _writable(folder: Path, name: str, conf: str) -> Path:
 
 @contextmanager
 def _progress() -> "Iterator[Callable[[SearchProgress], None]]":
-    """Return a context with a function that shows what has been tried, if stderr is a terminal."""
+    """Provide a callback that shows the progress of the search, if stderr is a terminal."""
     console = console_on(sys.stderr)
     with console.status("starting") if console.is_terminal else nullcontext() as status:
 
@@ -255,7 +259,6 @@ def _progress() -> "Iterator[Callable[[SearchProgress], None]]":
 
 
 def _table(tried: "SearchProgress") -> Table:
-    """Return a table of violations by class of faults."""
     properties = dict.fromkeys(name for _, name in tried.broken)
     table = Table(expand=False, show_footer=True)
     table.add_column("Faults", footer="all", no_wrap=True)

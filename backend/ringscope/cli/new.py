@@ -1,4 +1,4 @@
-"""`ringscope new`."""
+"""`ringscope new`: write a skeleton or an example of a node for the user to edit."""
 
 import os
 import shutil
@@ -67,7 +67,8 @@ def _describe_program(folder: Path | None) -> None:
     if folder is None or not folder.is_dir():
         raise BadInput("name the folder of your program, as in: ringscope new program mp2")
     place = folder.resolve()
-    # Inside the folder, a file of its name may be the program's own.
+    # Inside the folder, a file with the folder's name may belong to the program, so we add
+    # "-peers".
     file = Path(f"{place.name}{'-peers' * Path.cwd().is_relative_to(place)}.py")
     text, guesses = guess_class(place, Path(os.path.relpath(place)).as_posix())
     _write(file, text.encode(), "edit it, or remove it first")

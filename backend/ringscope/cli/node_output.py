@@ -1,4 +1,4 @@
-"""Keeps what a user's node prints out of a command's results, which may be JSON, CSV or HTML."""
+"""Keep a node's `print` output out of a command's results, which may be JSON, CSV or HTML."""
 
 import sys
 from types import FrameType
@@ -8,17 +8,17 @@ from ringscope.nodes.inspection.own_code import is_of_file
 
 
 class ResultStream:
-    """Stands for standard output; while the code of a node runs, for standard error.
+    """A replacement for stdout that sends the output of a user's node to stderr instead.
 
-    A node runs in many places: when it is loaded, examined, played, and played again for an
-    explanation. Deciding by the caller covers them all, and every command.
+    A node's code runs at many points, such as loading, checking, running and rerunning for an
+    explanation. To cover them all, every write looks for the node's code on the call stack.
     """
 
     def __init__(self, results: TextIO) -> None:
         self._results = results
 
     def write(self, text: str) -> int:
-        """Write to the stream of the caller."""
+        """Write `text` to stderr if the call comes from a node's code, and to stdout otherwise."""
         return self._stream().write(text)
 
     def __getattr__(self, name: str) -> Any:

@@ -1,4 +1,7 @@
-"""Numbers and choices of all options are read as in a scenario; see `ringscope.intake.values`."""
+"""Click parameter types that parse numbers and choices as leniently as a scenario file does.
+
+The parsers themselves are in `ringscope.intake.values`.
+"""
 
 from pathlib import Path
 from typing import Any
@@ -9,7 +12,11 @@ from ringscope.intake.values import UnreadableError, read_choice, read_number, r
 
 
 class ReadingCommand(click.Command):
-    """A command whose parameters, declared with click's types, take every spelling of a value."""
+    """A command whose choices and numbers accept the same spellings as in a scenario file.
+
+    Options are declared with Click's `Choice`, `IntRange` and `FloatRange`, and this class replaces
+    those types.
+    """
 
     def __init__(self, *arguments: Any, **named: Any) -> None:
         super().__init__(*arguments, **named)
@@ -30,20 +37,20 @@ class _NotEmpty(click.types.StringParamType):
         return super().convert(value, param, ctx)
 
 
-#: A text that selects what is run.  An unset variable of the shell must not select the default.
+#: A string that must not be empty, so that an unset shell variable cannot select the default.
 NOT_EMPTY = _NotEmpty()
 
 
 class NotEmptyPath(click.Path):
-    """A path that need not exist.  An empty text would be the current folder, and is refused."""
+    """A path that need not exist. It rejects "", which would mean the current folder."""
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
-        """Return the path."""
+        """Return `value` as a `Path`, or fail with a usage error if it is empty."""
         return Path(NOT_EMPTY.convert(value, param, ctx))
 
 
 class _Reading(click.ParamType):  # type: ignore[type-arg]
-    """Reads the text, and leaves the bounds to click's type."""
+    """A mixin that parses a string with `read` before Click's own type validates the value."""
 
     def read(self, text: str) -> object:
         raise NotImplementedError

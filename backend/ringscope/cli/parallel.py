@@ -1,4 +1,4 @@
-"""Where a command does long work (`--jobs`, `--dask`), and its progress bar on stderr."""
+"""Executors (`--jobs`, `--dask`) and progress bars for commands that take a long time."""
 
 import sys
 from collections.abc import Callable, Iterator
@@ -15,7 +15,7 @@ from ringscope.compat import same_release
 if TYPE_CHECKING:
     from concurrent.futures import Executor
 
-#: Seconds that nobody needs a progress bar for.
+#: Seconds until `late_progress` shows its bar.
 _UNNOTICED = 0.4
 
 dask_option = click.option(
@@ -27,9 +27,11 @@ dask_option = click.option(
 
 @contextmanager
 def open_executor(processes: int, dask: str | None = None) -> "Iterator[Executor | None]":
-    """Return a context with the executor of `--jobs` and `--dask`; None for this process alone.
+    """Provide an executor for a `with` block, or None if the work should stay in this process.
 
-    Its processes end with the context, whatever they are doing.
+    If `dask` is an address, the executor uses that Dask cluster. Otherwise it is a pool of
+    `processes` processes, or None for just one. The pool's processes are ended when the block ends,
+    even if they are busy.
     """
     if dask is not None:
         with _cluster(dask) as executor:
@@ -39,7 +41,8 @@ def open_executor(processes: int, dask: str | None = None) -> "Iterator[Executor
 
         with ProcessPool(processes) as pool:
             for _ in range(pool.processes):
-                pool.submit(int)  # starts one, while the command still prepares its work
+                # This dummy task starts a worker while the command is still preparing its work.
+                pool.submit(int)
             yield pool
     else:
         yield None
@@ -57,7 +60,8 @@ def _cluster(address: str) -> "Iterator[Executor]":
         raise BadInput(f"no Dask cluster answers at {address} ({error})") from None
     with client:
         executor = client.get_executor()
-        # Release 0.6, and a machine without Ringscope, cannot even unpack this call.
+        # This fails on another release. Release 0.6, or a machine without Ringscope, cannot even
+        # unpickle the call.
         if executor.submit(same_release(int)).exception() is not None:
             raise BadInput(
                 f"the Dask cluster at {address} cannot run Ringscope {__version__}; "
@@ -70,8 +74,10 @@ def _cluster(address: str) -> "Iterator[Executor]":
 def progress(
     title: str, total: int, shown: bool = True, done: int = 0
 ) -> Iterator[Callable[[], object]]:
-    """Return a context with a function to call after each of `total` steps; draws a bar if stderr
-    is a terminal.
+    """Show a progress bar during a `with` block, and provide a function that advances it one step.
+
+    The bar starts at `done` of `total` steps. It is drawn only if `shown` is true and stderr is a
+    terminal.
     """
     if not shown or sys.stderr is None or not sys.stderr.isatty():
         yield lambda: None
@@ -87,7 +93,7 @@ def progress(
     columns = (
         TextColumn("{task.description}"), BarColumn(), MofNCompleteColumn(), TimeRemainingColumn(),
     )  # fmt: skip
-    # Results that go to a file must not be drawn above the bar.
+    # If stdout is a file or a pipe, Rich must not redirect it to the terminal above the bar.
     options: dict[str, Any] = {"transient": True, "redirect_stdout": sys.stdout.isatty()}
     with Progress(*columns, console=console_on(sys.stderr), **options) as bar:
         task = bar.add_task(title, total=total, completed=done)
@@ -96,9 +102,10 @@ def progress(
 
 @contextmanager
 def late_progress(title: str, total: int) -> Iterator[Callable[[], object]]:
-    """Like `progress`, for steps that are short: the bar appears once they have taken a while.
+    """Like `progress`, but show the bar only if the work lasts longer than a fraction of a second.
 
-    Importing what draws it takes as long as a run of the course.
+    This keeps short commands fast, because importing Rich takes as long as one of the course's
+    runs.
     """
     due, steps = monotonic() + _UNNOTICED, 0
     advance_bar: Callable[[], object] | None = None

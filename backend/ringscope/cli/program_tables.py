@@ -1,4 +1,4 @@
-"""The grades of programs on a terminal."""
+"""Print the results of `ringscope grade-program` as text tables."""
 
 from collections import Counter
 from collections.abc import Sequence
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     )
 
 COLOURS = {"pass": "green", "fail": "red", "lucky": "yellow"}
-#: The most similar pairs that are printed; the grade book has all.
+#: The maximum number of pairs of similar submissions to print. The grade book lists all of them.
 _PAIRS = 10
 
 
@@ -34,7 +34,7 @@ def _console(file: TextIO) -> Console:
 
 
 def print_summary(book: "GradeBook", file: TextIO) -> None:
-    """Print the class, which run counts, and how programs were isolated."""
+    """Print the class overview, similar submissions, which run counts, and the isolation used."""
     console = _console(file)
     if len(book.grades) > 1:
         _show_class(console, book.lines)
@@ -48,7 +48,10 @@ def print_summary(book: "GradeBook", file: TextIO) -> None:
 
 
 def print_grade(grade: "ProgramGrade", file: TextIO, in_detail: bool) -> None:
-    """Print a line; `in_detail`: and what to mend, its runs and its checks."""
+    """Print a line with one submission's verdict and points.
+
+    With `in_detail`, also print what to fix and the tables of scenarios and checks.
+    """
     console = _console(file)
     kind = f" ({grade.kind.upper()})" if grade.kind else ""
     console.print(f"[bold]{escape(grade.name)}[/bold]{kind}: {_verdict(grade)}")
@@ -62,7 +65,7 @@ def print_grade(grade: "ProgramGrade", file: TextIO, in_detail: bool) -> None:
         console.print()
         return
     print_what_to_mend(console, what_to_mend(grade.checks))
-    if grade.scenarios:  # none if logs were handed in
+    if grade.scenarios:  # There are no scenarios if the student handed in logs.
         console.print(_scenario_table(grade.scenarios))
         console.print(_check_table([check for one in grade.scenarios for check in one.checks]))
     for one in grade.scenarios:

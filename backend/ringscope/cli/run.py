@@ -1,4 +1,4 @@
-"""`ringscope run` and `ringscope verify`."""
+"""The commands `ringscope run`, which writes a run's logs, and `ringscope verify`."""
 
 import os
 import sys
@@ -45,12 +45,17 @@ if TYPE_CHECKING:
     from ringscope.simulation.play import EventObserver
     from ringscope.simulation.run_name import RunName
 
-#: Without a fault, a peer is a member so many ticks after its start.
+#: The number of ticks that a peer needs to join after it starts, in a fault-free run.
 _JOIN_TICKS = 3
 
 
 class JudgedRun(msgspec.Struct, frozen=True):
-    """The verdicts on a run and on each of its properties; `run`: its id."""
+    """The verdict on a run and the final status of each of its properties.
+
+    Attributes:
+        name: The name of the scenario.
+        run: The run id.
+    """
 
     name: str
     seed: int
@@ -119,7 +124,7 @@ def run(
     with advice_if_unbuilt(is_shown=not in_json):
         scenarios = load(names)
     for folder, times in Counter(out / scenario.name for scenario in scenarios).items():
-        if times > 1:  # on Windows also if their names differ in case
+        if times > 1:  # On Windows, paths that differ only in case are equal too.
             raise BadInput(
                 f"{times} of the files are called {folder.name}.conf and would be written to one "
                 "folder; rename one or run them with different --out"
@@ -135,7 +140,8 @@ def run(
         )
         errors, seen, tick_ms = NodeErrors(), Observations(), scenario.capabilities.tick_ms
         monitor, judges = None, list["EventObserver"]()
-        # Importing the properties takes a tenth of a short run.
+        # Import the properties only if needed, because that takes a tenth of the time of a short
+        # run.
         if properties or scenario.code or _may_need_remark(scenario, used):
             from ringscope.history import properties as checks
 
@@ -157,7 +163,9 @@ def run(
         for silent in (
             checks.violated_liveness(monitor.changes) if monitor and not properties else ()
         ):
-            has_errors |= silent.name == "eventually"  # the others may be those of a skeleton
+            # Other liveness conditions do not fail the command, as an unfinished skeleton violates
+            # them.
+            has_errors |= silent.name == "eventually"
             click.secho(
                 f"{silent.name.capitalize()} is violated. {silent.text}", fg="red", err=True
             )
@@ -188,7 +196,11 @@ def run(
 
 
 def _may_need_remark(scenario: "Scenario", seed: int) -> bool:
-    """Return whether a line may come to nothing, or an operation may lack time for its rounds."""
+    """Return whether the run may need a warning that only the property monitor can produce.
+
+    That is the case if a line of the scenario may have no effect, or if the operation timeout may
+    be too short.
+    """
     from ringscope.faults.fault import Fault
     from ringscope.scenario.course_driver import course_timeline
     from ringscope.scenario.settings import ScenarioSettings
@@ -208,7 +220,10 @@ def _of_properties(runs: Sequence[JudgedRun]) -> GradingVerdict:
 
 
 def _say_if_points_decide(runs: Sequence[JudgedRun]) -> None:
-    """Say why the exit code is not that of the verdict."""
+    """Print a note if the course's test makes the verdict differ from that of the properties.
+
+    The exit code depends only on the properties, which would otherwise be surprising.
+    """
     whole, alone = worst_outcome(one.verdict.outcome for one in runs), _of_properties(runs)
     if whole != alone:
         click.echo(
@@ -223,9 +238,10 @@ def _say_if_points_decide(runs: Sequence[JudgedRun]) -> None:
 def judge_seeds(
     names: "Sequence[RunName]", seeds: Sequence[int], jobs: int | None, in_json: bool
 ) -> GradingVerdict:
-    """Run each scenario with each of `seeds`, print the verdicts; return that of the properties.
+    """Run each scenario with each seed, check the properties, and print the results.
 
-    in_json: one line for each run instead of a summary.
+    Returns the worst outcome of the properties over all runs. With `in_json`, one line of JSON per
+    run is printed instead of a summary.
     """
     scenarios = load(names)
     processes = processes_for(scenarios, seeds, jobs)
@@ -241,7 +257,7 @@ def judge_seeds(
                         runs.append(one)
                         if in_json:
                             click.echo(msgspec.json.encode(one))
-            finally:  # also after Ctrl-C
+            finally:  # Print the finished runs even after Ctrl-C.
                 if runs and not in_json:
                     _print_summary(scenario.name, runs)
                     _print_worst(name, runs)
@@ -251,7 +267,7 @@ def judge_seeds(
 
 
 def judge_seed(scenario: "Scenario", seed: int) -> JudgedRun:
-    """Run `scenario` with `seed` and return the verdicts."""
+    """Run `scenario` with `seed`, and return the verdict and the status of each property."""
     from ringscope.course.run_verdict import RunJudge
     from ringscope.history.properties import judge_run
     from ringscope.simulation.inputs import RunInputs
@@ -262,13 +278,13 @@ def judge_seed(scenario: "Scenario", seed: int) -> JudgedRun:
 
 
 def violated(run: JudgedRun) -> "list[PropertySummary]":
-    """Return the properties that are violated in the end, the first one first."""
+    """Return the properties that are violated at the end, ordered by their first violation."""
     found = [one for one in run.properties if not one.kept]
     return sorted(found, key=lambda one: one.violated_at or 0)
 
 
 def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
-    """Print how many runs kept each property."""
+    """Print a table of how many runs satisfied each property."""
     from rich.markup import escape
     from rich.table import Table
 
@@ -305,7 +321,7 @@ def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
 
 
 def _print_worst(name: "RunName", runs: Sequence[JudgedRun]) -> None:
-    """Print the run whose properties ended worst, unless those of all have passed."""
+    """Print the seed with the worst outcome and a command to repeat it, unless all runs passed."""
     if (outcome := _of_properties(runs)) == "passed":
         return
     alike = (one for one in runs if one.verdict.of_properties == outcome)
@@ -323,19 +339,19 @@ def _print_worst(name: "RunName", runs: Sequence[JudgedRun]) -> None:
 
 
 class TickCounter:
-    """Calls `advance` after every tick."""
+    """An event observer that calls `advance` after every tick, to move a progress bar."""
 
     def __init__(self, advance: Callable[[], object]) -> None:
         self.handlers = {TickEnded: self.on_event}
         self._advance = advance
 
     def on_event(self, event: AnyEvent) -> None:
-        """Count the end of a tick."""
+        """Call `advance` for a `TickEnded` event."""
         self._advance()
 
 
 def _table(judged: JudgedRun) -> "Table":
-    """Return a table of the properties at the end, and when each was first violated."""
+    """Return a table with each property's final status and the tick of its first violation."""
     from rich.markup import escape
     from rich.table import Table
 
@@ -374,7 +390,8 @@ def verify(context: click.Context, name: "RunName") -> None:
     announce([scenario], at_once=2)
     difference = find_nondeterminism(scenario, THOROUGH_TURNS)
     if difference is None:
-        name.inputs.cluster().close()  # peers that cannot play it say so here, and not twice there
+        # If the peers cannot run the scenario, fail once here instead of in both child processes.
+        name.inputs.cluster().close()
         from tempfile import TemporaryDirectory
 
         with TemporaryDirectory(prefix="ringscope-") as scratch:
@@ -390,10 +407,11 @@ def verify(context: click.Context, name: "RunName") -> None:
 
 
 def run_twice(name: "RunName", scratch: Path) -> list[Path]:
-    """Play a run in two processes at the same time; return the folder of each.
+    """Execute the same run in two parallel processes, and return their two output folders.
 
-    Their hash seeds differ, which reveals any dependence on the order of a set, on `hash`, on
-    memory or on the clock.
+    The folders are created in `scratch`. The processes have different hash seeds, so comparing
+    their output reveals any dependence on set order, `hash`, memory or the clock. Raises `BadInput`
+    if a process fails without writing its logs.
     """
     import subprocess
 
@@ -412,19 +430,23 @@ def run_twice(name: "RunName", scratch: Path) -> list[Path]:
     try:
         for child, folder in zip(children, folders, strict=True):
             _, complaint = child.communicate()
-            is_complete = any(folder.glob("*/msgcount.log"))  # also if a node has raised an error
+            # The logs are written even if a node raised an error.
+            is_complete = any(folder.glob("*/msgcount.log"))
             if child.returncode != PASSED and not is_complete:
                 said = complaint.decode(errors="replace").strip() or "no reason given"
                 raise BadInput(f"{name.scenario.name} could not be run: {said.splitlines()[-1]}")
     finally:
         for child in children:
-            with child:  # closes its pipe, and waits for it
+            with child:  # This closes the child's pipe and waits for it to exit.
                 child.kill()
     return folders
 
 
 def first_difference(one: Path, other: Path) -> str | None:
-    """Return where two folders of one run first differ, recordings first; None: nowhere."""
+    """Describe the first line in which two output folders differ, or return None if they match.
+
+    The files in `FILES` are compared in order, so the event recording comes before the logs.
+    """
     for name in FILES:
         whole = [(folder / name).read_bytes() for folder in (one, other)]
         if whole[0] == whole[1]:
@@ -441,7 +463,7 @@ def first_difference(one: Path, other: Path) -> str | None:
 
 
 def _event(line: bytes) -> str:
-    """Return the event on a line of a recording, as in ` (ReplicaAnswered at tick 151)`."""
+    """Describe a line of `events.jsonl`, as in " (ReplicaAnswered at tick 151)", or return ""."""
     try:
         event = msgspec.json.decode(line, type=dict[str, object])
     except (msgspec.DecodeError, UnicodeDecodeError):

@@ -1,4 +1,7 @@
-"""Name and load the runs of a command, and warn early about memory and speed."""
+"""Shared options and helpers with which commands select and load their scenarios.
+
+This module also warns before a run starts if it will be slow or need much memory.
+"""
 
 import sys
 from collections.abc import Callable, Collection, Iterable, Sequence
@@ -18,10 +21,11 @@ if TYPE_CHECKING:
     from ringscope.scenario import Scenario
     from ringscope.simulation.run_name import RunName, Source
 
-#: Groups of more peers are announced with the memory they take.
+#: For more peers than this, commands print how much memory the run needs.
 LARGE = 2_000
-#: A log of a membership scenario that is kept to be graded, per pair of peers: both of them join,
-#: a quarter is removed, and each line takes some 370 bytes, its text and its part in the rules.
+#: Bytes of memory per pair of peers for a membership log that is kept for grading. Each pair has a
+#: line for the join, and a quarter also have one for a removal. A line takes about 370 bytes, for
+#: its text and the grader's data about it.
 GRADED_LOG_BYTES = 450
 
 
@@ -42,11 +46,17 @@ def takes_runs(
     default: "Callable[[], Iterable[Source]] | None" = None,
     has_seed: bool = True,
 ) -> Callable[[_Command], _Command]:
-    """Add CONF and the options that name a run; the command gets them as one `RunName`, `name`.
+    """Return a decorator that adds the CONF argument and --node, --membership and --seed.
 
-    several: it takes any number of scenarios, and gets `names`.
-    default: returns what is played if neither CONF nor `--node` is given.
-    has_seed: whether `--seed` is that of the run.  A command's own `--rules` is part of the name.
+    The command receives them combined into one `RunName`, as the argument `name`. If the command
+    has a `--rules` option, its value goes into the `RunName` too.
+
+    Args:
+        several: Whether the command accepts several CONFs. It then receives a list, `names`.
+        default: Returns the scenarios to use if neither CONF nor `--node` is given. If None, CONF
+            is required.
+        has_seed: Whether to add `--seed`. Pass False if the command has no seed, or uses that
+            option for something else.
     """
 
     def decorate(command: _Command) -> _Command:
@@ -82,12 +92,15 @@ def takes_runs(
 
 
 def each_assignment(confs: Sequence[str], membership: str | None) -> list[Named]:
-    """Look up `confs`; a repository stands for its MP1 and MP2, with a `membership` for its MP2."""
+    """Resolve the CONF arguments, and expand a repository into its MP1 and MP2 folders.
+
+    If a built-in `membership` protocol replaces the student's MP1, only the MP2 folder is used.
+    """
     return [one for conf in confs for one in look_up(conf).each_assignment(not membership)]
 
 
 def say_what_was_taken(files: Iterable[Named]) -> None:
-    """Print which file was taken for each word that could mean two."""
+    """Print a note for each ambiguous argument, which says what file or folder was chosen."""
     for named in dict.fromkeys(files):
         if named.remark:
             click.echo(named.remark, err=True)
@@ -98,10 +111,16 @@ def say_what_was_taken(files: Iterable[Named]) -> None:
 def load(
     names: "Sequence[RunName | str]", examined: bool = True, reviewed: bool = False
 ) -> "list[Scenario]":
-    """Load and validate all of them before anything runs; raises `ScenarioError`.
+    """Load and validate all scenarios before any of them runs, and print notes about them.
 
-    examined: whether to tell, after the command's result, what a look at the code has found.
-    reviewed: start that look even so, because the command calls `print_remarks` itself.
+    Args:
+        examined: Whether to review a student's C++ in the background, and print the warnings after
+            the command's output.
+        reviewed: Whether to start that review even if `examined` is false. Use this if the command
+            calls `print_remarks` itself.
+
+    Raises:
+        ScenarioError: If a scenario is invalid, or if its node is not deterministic.
     """
     import_and_freeze(ENGINE)
     from ringscope.intake.decoding import NotedText
@@ -126,7 +145,7 @@ def load(
             if context:
                 from concurrent.futures import ThreadPoolExecutor
 
-                # The compiler reviews the code on another core, while the command plays it.
+                # The compiler reviews the code on another core while the command runs it.
                 if examined or reviewed:
                     context.with_resource(ThreadPoolExecutor(1)).submit(code.obstacles)
                 if examined:
@@ -140,10 +159,10 @@ def _print_remarks_unless_failed(scenario: "Scenario") -> None:
 
 
 def print_remarks(scenario: "Scenario", told: Collection[str] = ()) -> None:
-    """Print what the compiler and a memory check say about a scenario's C++, if it has any.
+    """Print compiler warnings and memory check results for a scenario's C++, if it has any.
 
-    Args:
-        told: Locations as `file:line` that the advice names. Remarks on them are left out.
+    `told` has locations, as "file:line", that were already reported. Warnings about these locations
+    are left out.
     """
     from ringscope.scenario import ScenarioError
     from ringscope.simulation.determinism import find_luck
@@ -153,16 +172,20 @@ def print_remarks(scenario: "Scenario", told: Collection[str] = ()) -> None:
     for remark in (*code.warnings(), *code.obstacles()):
         if not any(f"{place}: " in remark for place in told):
             click.secho(remark, fg="yellow", err=True)
-    with suppress(ScenarioError):  # the machine cannot play it once more
+    with suppress(ScenarioError):  # Skip the check if this machine cannot repeat the run.
         if finding := find_luck(scenario):
             click.secho(finding, fg="yellow", err=True)
 
 
 def announce(scenarios: "Sequence[Scenario]", at_once: int = 1, graded: bool = False) -> None:
-    """Print what a large cluster needs, and a notice if kernels are not compiled.
+    """Print the memory that a large cluster needs, and a notice if the kernels are not compiled.
 
-    at_once: processes that each run one; graded: the log is kept in memory.  Raises `BadInput` if
-    the memory of this machine is too small.
+    Args:
+        at_once: The number of runs that execute in parallel.
+        graded: Whether each run's log is kept in memory for grading.
+
+    Raises:
+        BadInput: If this machine does not have enough memory.
     """
     from ringscope.kernel import uncompiled_notice
 
@@ -187,7 +210,7 @@ def announce(scenarios: "Sequence[Scenario]", at_once: int = 1, graded: bool = F
 
 
 def memory_of(scenario: "Scenario", graded: bool) -> int:
-    """Return the approximate number of bytes that a run of `scenario` takes."""
+    """Estimate the memory for a run of `scenario` in bytes, including its log if `graded`."""
     from ringscope.simulation.member_lists import memory_needed
 
     log = GRADED_LOG_BYTES * scenario.peers**2 if graded else 0

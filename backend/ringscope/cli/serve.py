@@ -1,4 +1,4 @@
-"""`ringscope serve`."""
+"""`ringscope serve`: parse the server's options and start it."""
 
 import os
 from pathlib import Path
@@ -131,7 +131,7 @@ def serve(
     if guest_programs and not guests:
         raise BadInput("--guest-programs and --no-guests contradict each other; give only one")
     say_what_was_taken(named := each_assignment(files, membership))
-    from ringscope.server.web import app  # loads Flask
+    from ringscope.server.web import app  # Import late, because the server is slow to load.
 
     app.serve(
         host=host,

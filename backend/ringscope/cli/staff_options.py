@@ -1,4 +1,4 @@
-"""The options with which staff decide about the grades of a class."""
+"""Options and output that `grade-log` and `grade-program` share for grading a whole class."""
 
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
@@ -31,7 +31,7 @@ _CORRECTIONS = click.option(
 
 
 def staff_options(command: Callable[..., None]) -> Callable[..., None]:
-    """Add --roster, --column and --corrections."""
+    """Decorate a command with the options --roster, --column and --corrections."""
     return roster_option(_COLUMN(_CORRECTIONS(command)))
 
 
@@ -41,7 +41,11 @@ def staff_choices(
     roster: "Roster | None",
     *corrections: Path | None,
 ) -> "StaffChoices":
-    """Return the choices, with those files of corrections that exist; raises `IntakeError`."""
+    """Combine the staff's options into `StaffChoices`, and read the corrections files.
+
+    Paths in `corrections` that are None or do not exist are skipped. Raises `IntakeError` if a file
+    or a column is invalid.
+    """
     from ringscope.grader import StaffChoices, check_columns, read_corrections
 
     files = (path for path in corrections if path and path.exists())
@@ -51,7 +55,7 @@ def staff_choices(
 
 
 def print_account(remarks: Iterable[str], problems: Iterable[str]) -> None:
-    """Tell staff what became of the files and people of a class."""
+    """Print notes and errors about a class's files and students to stderr, one per line."""
     for line in (*remarks, *(f"Error: {problem}" for problem in problems)):
         click.echo(escape_unprintable(line), err=True)
 
@@ -59,7 +63,11 @@ def print_account(remarks: Iterable[str], problems: Iterable[str]) -> None:
 def finish_grading(
     context: click.Context, sets: "Iterable[GradedLogSet]", problems: Sequence[str]
 ) -> None:
-    """Print the problems, and exit by the final grades; a problem outweighs lost points."""
+    """Print the problems and exit the command.
+
+    The exit code is 2 if there are problems, 1 if any of the graded sets has failed, and 0
+    otherwise.
+    """
     print_account([], problems)
     if problems:
         context.exit(BadInput.exit_code)

@@ -1,4 +1,4 @@
-"""`ringscope sweep`: measure runs over parameters and seeds, as a table."""
+"""`ringscope sweep`: measure runs over parameters and seeds, and write the results as CSV."""
 
 import csv
 import re
@@ -23,7 +23,8 @@ if TYPE_CHECKING:
     from ringscope.scenario.settings import Setting
     from ringscope.simulation.run_name import RunName
 
-#: Listed here so that `--help` need not load the simulation; a test compares them.
+#: The names of the built-in measures. They are repeated here so that `--help` need not import the
+#: simulation. A test checks that the list is complete.
 MEASURES = (
     "balance", "detection", "false_alarms", "hops", "messages", "outcomes", "staleness", "traffic",
 )  # fmt: skip
@@ -114,7 +115,7 @@ def _write(out: Any, columns: list[str], rows: list[list[object]]) -> None:
 
 
 def _values(text: str, settings: Mapping[str, "Setting"]) -> tuple[str, list[str]]:
-    """Return the field of `Scenario` that a `--vary` names, and the values to be tried."""
+    """Parse a `--vary` value such as "FANOUT=1,2,3" into a `Scenario` field and its values."""
     from ringscope.scenario.settings import OTHER_NAMES, word_of
 
     usage = f"--vary takes a key and its values as in FANOUT=1,2,3, found {text!r}"
@@ -134,6 +135,6 @@ def _values(text: str, settings: Mapping[str, "Setting"]) -> tuple[str, list[str
             values += map(str, number_range(word, "--vary"))
         elif re.fullmatch(r"[0-9.e-]+", word):
             values.append(word)
-        else:  # the table shows what was understood
+        else:  # Normalize the spelling, so that the table shows the parsed value.
             values.append(word_of(setting.read(word)))
     return setting.field, values

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 
 def _load_run(name: "RunName") -> "RunInputs":
-    """Load the scenario, print what it needs, and return its run."""
+    """Load the scenario, print any warnings about memory or speed, and return the run's inputs."""
     announce(load([name]))
     return name.inputs
 
@@ -117,7 +117,7 @@ def why(
     queries: list[Query] = []
     if (suspect or removed or listed) and not by:
         raise click.UsageError("say by whom, for example --by 7")
-    # Each question imports only its own answer; all of them take as long as a short run.
+    # Import only the modules that are needed, because importing all takes as long as a short run.
     if (suspect or removed) and by:
         from ringscope.why.detection import WhyDetection
 
@@ -166,7 +166,8 @@ def why(
         click.echo("Every operation that ended succeeded.", err=as_json)
 
     def explain_lost(check: str) -> Explanation:
-        from ringscope.grader import causes_of_check  # slow to import, and only for this question
+        # This import is slow, and only `--check` needs it.
+        from ringscope.grader import causes_of_check
         from ringscope.why.check import explain_check
 
         return explain_check(inputs, check, inputs.ticks, advise=causes_of_check)
@@ -192,7 +193,11 @@ def why(
 
 
 def _check_ignored_before(answers: Iterable[object], before: int) -> None:
-    """Refuse `--before` if an answer uses that tick or a later one; otherwise only warn."""
+    """Handle `--before` for questions that do not support it.
+
+    Raises `BadInput` if an answer involves tick `before` or a later one. Otherwise the option makes
+    no difference, and only a warning is printed.
+    """
     from ringscope.why.explanation import Explanation
 
     reason = "only questions with --by or --key can end early"
@@ -204,7 +209,8 @@ def _check_ignored_before(answers: Iterable[object], before: int) -> None:
     _warn_of_ignored_options(reason, "before")
 
 
-#: Listed here so that `--help` need not load the simulation; a test compares them.
+#: The names of the export formats. They are repeated here so that `--help` need not import the
+#: simulation. A test checks that the list is complete.
 EXPORT_FORMATS = (
     "jsonl", "messages-csv", "operations-csv", "series-csv", "shiviz", "trace", "conf", "html",
 )  # fmt: skip
@@ -244,7 +250,7 @@ def export(name: "RunName", form: str, first: int, to: int | None, out: Path | N
             refuse_options(reason, "to")
     pieces = _pieces(inputs, form, first, to)
     try:
-        head = next(pieces, b"")  # errors come before a file is replaced
+        head = next(pieces, b"")  # Raise errors before an existing file is overwritten.
         if out is not None:
             check_output(out, form.rpartition("-")[2], head.decode() if form == "conf" else "")
         with click.open_file(out or "-", "wb") as file:
@@ -266,7 +272,9 @@ def _pieces(inputs: "RunInputs", form: str, first: int, to: int | None) -> Itera
         try:
             with deferred_gc():
                 page = whole_page(inputs)
-                gc.freeze()  # the process ends soon, which frees the runs more quickly
+                # The process ends soon, which frees the memory faster than the garbage collector
+                # would.
+                gc.freeze()
             yield page.encode()
         except SaveError as error:
             raise BadInput(str(error)) from None

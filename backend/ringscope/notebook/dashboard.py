@@ -1,7 +1,8 @@
-"""The live dashboard in a notebook, with a server process of its own.
+"""Show the live dashboard in a notebook, served by a child process.
 
-`python -m ringscope.notebook.dashboard` is that server, see `_Server`.  It has to patch Python
-before the simulation is loaded, so this module imports that late.
+The child process runs `python -m ringscope.notebook.dashboard`, and `_Server` controls it. In that
+process, eventlet must patch Python before the simulation is loaded. This module therefore imports
+the simulation only inside functions.
 """
 
 import json
@@ -35,20 +36,33 @@ def serve(
     public_url: str | None = None,
     **values: object,
 ) -> "Dashboard":
-    """Open the live dashboard in a frame, to watch a run and inject faults.
+    """Open the live dashboard in the notebook, to watch a run and inject faults.
 
-    It plays a scenario, given and varied as for `load`; without one it shows all scenarios.  The
-    server is one process on 127.0.0.1 for all calls; it and its runs end with this process, so save
-    what you want to keep.  After a change of a node call it again: open frames follow.
+    All calls share one server process on 127.0.0.1. The server and its runs end when this Python
+    process ends, so save anything that you want to keep. After changing a node, call `serve` again.
+    Dashboards that are already open then switch to the new code. A call with a different `hub`,
+    `port` or `public_url` stops the earlier server and starts a new one.
 
-    hub: address of the JupyterHub that the notebook runs on, such as `https://hub.example`; its
-    server needs the package jupyter-server-proxy.
-    port: where to listen, so that a tunnel can be set up beforehand; default: any free port.
-    public_url: the address at which your browser reaches that port, behind any other proxy.
-    Another `hub`, `port` or `public_url` than before ends the earlier server.
+    Args:
+        scenario: The scenario to run, in any form that `load` accepts. With None, the dashboard
+            shows the list of all scenarios.
+        timeline: `AT` lines to add to the scenario.
+        hub: The URL of the JupyterHub that the notebook runs on, such as `https://hub.example`. The
+            package jupyter-server-proxy must be installed there.
+        port: The port to listen on, for example to match a tunnel that you have set up. None keeps
+            the port of the running server, or picks any free port.
+        public_url: The URL at which your browser reaches `port` through another kind of proxy. It
+            requires `port` and cannot be combined with `hub`.
+        **values: Settings to change, as for `load`.
 
-    Raises `ValueError` if the browser could not reach the server, and `ScenarioError` for values
-    that no `.conf` could have.
+    Returns:
+        An object that the notebook displays as the dashboard. Its `url` is the page's address.
+
+    Raises:
+        ValueError: If `port` cannot be used, or if the browser would not be able to reach the
+            server with these arguments, as in Colab without `public_url`.
+        ScenarioError: If the scenario or a setting is invalid.
+        RuntimeError: If the server process fails to start.
     """
     global _server
     prefix = os.environ.get("JUPYTERHUB_SERVICE_PREFIX")
@@ -78,7 +92,8 @@ def serve(
     public_url = public_url and public_url.rstrip("/")
     if _server and _server.runs() and (_server.port, _server.public_url) != (port, public_url):
         if port != _server.port:
-            _free_port(port)  # a port that cannot be used must not end the running server
+            # Check the new port first, so that an unusable port does not stop the running server.
+            _free_port(port)
         _server.stop()
     if _server is None or not _server.runs():
         _server = _Server(_free_port(port), public_url)
@@ -94,13 +109,13 @@ def _free_port(wanted: int = 0) -> int:
 
 
 class Dashboard:
-    """The page of the server at `url`."""
+    """The dashboard page at `url`, which a notebook displays in an iframe."""
 
     def __init__(self, url: str) -> None:
         self.url = url
 
     def __repr__(self) -> str:
-        """Say where it is."""
+        """Return a sentence with the dashboard's URL."""
         return f"Ringscope is at {self.url}"
 
     def _repr_html_(self) -> str:
@@ -108,10 +123,11 @@ class Dashboard:
 
 
 class _Server:
-    """A server on `port` that ends with this process, however that ends.
+    """A dashboard server in a child process, which exits when this process does.
 
-    It waits on a socket whose other end only this process has. Interrupting a cell leaves it alone.
-    public_url: at which browsers reach it; None if they reach it directly.
+    The child watches a socket whose other end only this process holds, so it exits even if this
+    process is killed. Interrupting a notebook cell does not affect it. `public_url` is the server's
+    URL behind a proxy, or None if browsers connect directly.
     """
 
     def __init__(self, port: int, public_url: str | None) -> None:
@@ -132,30 +148,33 @@ class _Server:
         self._folder = json.loads(folder)
 
     def runs(self) -> bool:
-        """Return whether the process is still running."""
+        """Return whether the server process is still running."""
         return self._process.poll() is None
 
     def stop(self) -> None:
-        """End the process, and wait until its port is free."""
+        """Stop the server process and wait until it has exited, so that its port is free."""
         self._held.close()
         self._process.communicate()
 
     def play(self, scenario: "Scenario") -> str:
-        """Start a run; return the path of its page.  Raises `ScenarioError` if it is refused."""
+        """Start a run on the server and return the URL path of its page.
+
+        Raises `ScenarioError` if the server rejects the scenario or its node.
+        """
         from ringscope.nodes.loading.code import reference_of
         from ringscope.nodes.loading.files import write_source
         from ringscope.scenario import ScenarioError
         from ringscope.scenario.conf_syntax import with_value
 
         text = scenario.text
-        if code := scenario.code:  # a server takes code from files only
+        if code := scenario.code:  # The server only loads code from files.
             source = code.sources.text if code.sources else _source_of_class(code)
             write_source(Path(self._folder, f"{code.name}.py"), source)
             text = with_value(text, "NODE", reference_of(code.name, source))
         run = {"text": text, "name": scenario.name, "seed": scenario.seed}
         kind = {"Content-Type": "application/json"}
         request = urllib.request.Request(f"{self._local}/api/runs", json.dumps(run).encode(), kind)
-        # urllib would send it to the proxy in `http_proxy`, even for 127.0.0.1.
+        # By default, urllib uses the proxy in `http_proxy`, even for 127.0.0.1.
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         try:
             with direct.open(request) as answer:
@@ -168,7 +187,10 @@ class _Server:
 
 
 def _source_of_class(code: "NodeCode") -> str:
-    """Return a file for a class of a notebook, which has none."""
+    """Return module source that recreates a node class which was defined in a notebook.
+
+    Such a class has no source file, so the module unpickles it.
+    """
     return (
         "import pickle\nfrom ringscope import Node\n"
         f"Base = pickle.loads({pickle.dumps(code)!r}).cls\n"
@@ -181,7 +203,7 @@ _server: _Server | None = None
 
 if __name__ == "__main__":
     with TemporaryDirectory(prefix="ringscope-") as name:
-        print(json.dumps(name), flush=True)  # where the notebook puts its nodes
+        print(json.dumps(name), flush=True)  # The notebook writes its nodes to this folder.
         folder = Path(name)
         app.serve(
             port=int(sys.argv[1]), instance=folder, public_url="".join(sys.argv[2:]) or None,

@@ -1,4 +1,4 @@
-"""Tells whether a measure is still the one that computed the stored numbers of a sweep."""
+"""Fingerprint a measure's code, so that a resumed sweep can detect outdated stored results."""
 
 import dis
 import sys
@@ -18,32 +18,38 @@ _IGNORED = ("__doc__", "__firstlineno__", "__module__", "__slotnames__")
 
 
 def fingerprint(measure: type[Measure]) -> str:
-    """Return the name of `measure`, with an ending that changes when the measure does.
+    """Return the name of `measure`, with a suffix that changes whenever its code changes.
 
-    Shipped measures have revisions.  Others have a hash of their code and of the user's functions,
-    classes and values that it names.  It is taken from memory: a notebook has no source file.
+    A built-in measure gets its revision number, if it has one. A user's measure gets a hash of its
+    code and of the user's functions, classes and values that it refers to. The hash is computed
+    from objects in memory, because code in a notebook has no source file.
     """
     name = measure.__name__
     if measure.__module__ == Measure.__module__:
         return f"{name}@{REVISIONS[measure]}" if measure in REVISIONS else name
     try:
         description = _Describer(measure.__module__).describe(measure)
-    except Exception:  # it names values of any kind; in doubt it has changed
+    # The measure can refer to any object. If in doubt, treat the measure as changed.
+    except Exception:
         description = token_hex()
     return f"{name}@{blake2b(description.encode(), digest_size=8).hexdigest()}"
 
 
 class _Describer:
-    """Describes values by texts that are equal in all processes; code of libraries by its name."""
+    """Converts a value to a string that is the same in every process, for hashing.
+
+    The user's code is described by its bytecode, and library code only by its name.
+    """
 
     def __init__(self, module: str) -> None:
         self._module = module
-        self._seen: dict[int, tuple[int, object]] = {}  # holds each value, so no id is used again
+        # Keeping a reference to each value prevents its `id` from being reused.
+        self._seen: dict[int, tuple[int, object]] = {}
 
     def describe(self, value: object) -> str:
         if isinstance(value, int | float | str | bytes | None):
             return repr(value)
-        if isinstance(value, set | frozenset):  # their order differs between processes
+        if isinstance(value, set | frozenset):  # The order of a set differs between processes.
             return repr(sorted(map(self.describe, value)))
         if not isinstance(value, tuple):
             if id(value) in self._seen:
@@ -76,12 +82,12 @@ class _Describer:
                 return [inner]
         try:
             state = value.__reduce_ex__(4)
-        except Exception:  # such as an open file or a lock: its type must do
+        except Exception:  # An open file or a lock cannot be pickled, so only its type counts.
             return []
         return [[*part] if isinstance(part, Iterator) else part for part in state]
 
     def _globals(self, code: CodeType, space: dict[str, Any]) -> Iterator[object]:
-        """Yield the global values that `code` reads, also those written as `module.name`."""
+        """Yield the global values that `code` reads, including `name` in `user_module.name`."""
         value = None
         for step in dis.get_instructions(code):
             if step.opname == "LOAD_GLOBAL":

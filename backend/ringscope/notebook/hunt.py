@@ -1,4 +1,4 @@
-"""The failure search of `import ringscope as rs`."""
+"""`rs.hunt`, the library's interface to the failure search."""
 
 import logging
 from collections.abc import Sequence
@@ -34,16 +34,45 @@ def hunt(
     executor: Executor | None = None,
     within: RunContext = nullcontext,
 ) -> Findings:
-    """Search for runs that violate a guarantee, and yield each after shrinking it.
+    """Search for runs that violate a guarantee, and yield each one after shrinking it.
 
-    plan: a scenario as for `load`, by default a quiet one; random `faults` of these classes and
-    `operations` of contending clients are added to it, drawn by `seed`.  Or a plan of
-    `ringscope.hunting`, which defines its own.
-    node: a class derived from `Node`, or its `.py`, for all peers to run.
-    rules: number of the rules to play by instead of the scenario's.
-    allow: assumptions of the node to drop, such as `"loss"`, instead of those of `ALLOW`.
-    The other parameters are those of `ringscope.hunting.hunt`.  Afterwards the `coverage` of the
-    result tells what the search has reached.
+    The search generates *schedules*, which are variants of a scenario with added faults and client
+    operations. Shrinking reduces a failing schedule to the lines that are needed for the failure.
+    The search stops at the first of the limits `findings`, `schedules` and `seconds`.
+
+    Args:
+        plan: The scenario to start from, in any form that `load` accepts. None means a scenario
+            without any actions. You can also pass a plan from `ringscope.hunting`, such as
+            `ExhaustiveSchedules`. A plan defines its own schedules, so leave out `node`, `faults`,
+            `operations`, `seed`, `rules` and `allow` with it.
+        node: The node that all peers run, as a subclass of `Node` or the path of a `.py` file. None
+            keeps the scenario's peers.
+        faults: The classes of faults to inject, such as `["loss", "crash"]`.
+        operations: The number of concurrent client operations to add to each schedule.
+        seed: The seed from which the schedules are generated.
+        rules: The version of the simulation rules. None keeps the scenario's version.
+        allow: Assumptions of the node to drop, such as `"loss"`, so that these faults are injected
+            too. This replaces the scenario's `ALLOW` setting. None keeps that setting.
+        findings: The number of findings after which to stop. A violation of the same kind as an
+            earlier one is not yielded.
+        schedules: The maximum number of schedules to try, or None for no limit.
+        seconds: The time limit, or None for no limit. The first schedule is always finished.
+        first: The number of the first schedule to try.
+        promise: Names of properties that must hold under any faults, in addition to the usual
+            guarantees.
+        executor: A `concurrent.futures` executor to run the schedules on. With None, they run in
+            this process. The findings are the same either way.
+        within: A function that returns a context manager to enter around each run, for example to
+            plant a bug. Worker processes must be able to import it.
+
+    Returns:
+        An iterator over the findings. After the search, its `coverage` attribute describes what the
+        search has reached and checked.
+
+    Raises:
+        ScenarioError: If the scenario, a name or a number is invalid, or if the node is not
+            deterministic.
+        ValueError: If `plan` is a plan, and another argument conflicts with it.
     """
     if plan is None or isinstance(plan, Scenario | PathLike | str | type):
         if node == "":
@@ -71,9 +100,10 @@ def hunt(
 def _check_ignored_arguments(
     plan: SchedulePlan, faults: Sequence[str], operations: int, seed: int
 ) -> None:
-    """Raise `ValueError` if the arguments ask for other schedules than those of `plan`.
+    """Raise `ValueError` if `faults`, `operations` or `seed` conflicts with `plan`.
 
-    An argument that has its default value asks for nothing.
+    An argument with its default value never conflicts. An argument that would make no difference
+    only causes a warning.
     """
     if (faults, operations, seed) == (DEFAULT_CLASSES, 50, 1):
         return
@@ -83,7 +113,7 @@ def _check_ignored_arguments(
     for name, value in given.items():
         if _is_same(value, getattr(default, name)) or _is_same(value, getattr(plan, name, None)):
             continue
-        # A plan that tries every tick draws no random numbers, and adds no operations.
+        # An exhaustive plan uses no random numbers and adds no operations.
         has_no_effect = name == "seed" or (name == "operations" and operations == 0)
         if isinstance(plan, RandomSchedules) or not has_no_effect:
             raise ValueError("a plan has its own faults, operations and seed; set them there")

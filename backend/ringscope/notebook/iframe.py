@@ -1,12 +1,12 @@
-"""A page in a notebook, in the colours of the notebook."""
+"""Embed a page in a notebook as an iframe that follows the notebook's light or dark theme."""
 
 from html import escape
 
-#: Pixels that a dashboard is high in a notebook.
+#: The height of the iframe, in pixels.
 _HEIGHT = 780
-#: Jupyter removes frames from notebooks of other people; then this remains.
+#: The text that remains when Jupyter removes the iframe from an untrusted notebook.
 _UNTRUSTED = "Trust this notebook, or run this cell again, to see the dashboard."
-#: Tells the page in the frame whether the notebook is dark, that is, has light text.
+#: A script that reports the theme to the embedded page. Light text means a dark notebook.
 _THEME = (
     "const [, green] = getComputedStyle(this).color.match(/\\d+/g); "
     "this.contentWindow.postMessage({ dark: green > 127 }, '*')"
@@ -14,10 +14,11 @@ _THEME = (
 
 
 def iframe_html(**attributes: str) -> str:
-    """Return the HTML of a frame as wide as its cell, in the colours of the notebook.
+    """Return the HTML of a full-width iframe with the given HTML attributes.
 
-    It is one line: converters to Markdown would change its white space, and browsers reject scripts
-    that differ from their hash.
+    Newlines and tabs in the attributes are escaped, so the result is one line. Otherwise Markdown
+    converters would change the whitespace, and browsers would reject the page's scripts because
+    their hashes no longer match.
     """
     given = "".join(f' {name}="{_in_line(value)}"' for name, value in attributes.items())
     style = f"display: block; width: 100%; height: {_HEIGHT}px; border: 0"

@@ -1,4 +1,4 @@
-"""Warns of C++ that depends on uninitialised memory, without holding up its first picture."""
+"""Warn if a student's C++ depends on uninitialised memory, without delaying the cell's output."""
 
 import sys
 import warnings
@@ -10,10 +10,14 @@ from ringscope.simulation.determinism import find_luck
 
 
 def warn_of_memory(scenario: Scenario) -> None:
-    """Examine a scenario that has been played; in a notebook, once its cell has shown a result."""
+    """Issue a warning if the scenario's C++ code depends on uninitialised memory.
+
+    Call this after running the scenario. In a notebook, the check is deferred until the current
+    cell has shown its result, because it runs the scenario again.
+    """
 
     def warn() -> None:
-        with suppress(ScenarioError):  # the machine cannot play it once more
+        with suppress(ScenarioError):  # Skip the check if this machine cannot repeat the run.
             if finding := find_luck(scenario):
                 warnings.warn(finding, stacklevel=1)
 

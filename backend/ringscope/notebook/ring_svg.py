@@ -1,4 +1,4 @@
-"""The ring at one tick as an SVG picture."""
+"""Draw the ring of peers and keys at one tick as an SVG picture."""
 
 from collections.abc import Iterator, Sequence
 from html import escape
@@ -11,26 +11,26 @@ from ringscope.history.plots import AMBER, BLUE, GREY, RED, TEAL
 from ringscope.phrasing import blank_unprintable
 from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot
 
-#: Lengths in pixels: the side of the picture, and the radii of the circles of peers and of keys.
+#: The picture's width, and the radii of the circles that the peers and keys lie on, in pixels.
 SIDE, PEERS, KEYS = 360, 160, 124
-#: A number fits into a disc with this radius.
+#: The smallest radius, in pixels, at which a peer's disc shows its number.
 _NUMBERED = 9
-#: Letters in a line below the ring, in its middle, and beside a peer.
+#: The maximum number of characters in a caption line, a line in the centre, and a peer's label.
 _LINE, _MIDDLE, _LABEL = 54, 26, 12
-#: So many peers have room for a label each.
+#: Labels are drawn only if there are at most this many peers.
 _LABELLED = 9
 _ENDINGS = {None: "waiting", "timeout": "timed out", "failure": "failed"}
 _TURN = 2 * pi
 
 
 class SvgPicture:
-    """An SVG that notebooks display; `title`: its description."""
+    """A picture that notebooks display. `svg` is its SVG source, and `title` describes it."""
 
     def __init__(self, title: str, svg: str) -> None:
         self.title, self.svg = title, svg
 
     def __repr__(self) -> str:
-        """Say what one would see."""
+        """Return a description for consoles that cannot display the picture."""
         return f"Picture of {self.title}; its svg is text for a file"
 
     def _repr_svg_(self) -> str:
@@ -38,11 +38,14 @@ class SvgPicture:
 
 
 def ring(snapshot: Snapshot, title: str, operation: OperationView | None = None) -> SvgPicture:
-    """Draw a snapshot: peers as discs, keys as strokes inside, lost messages as dashed lines.
+    """Draw a snapshot, with peers as discs, keys as strokes and lost messages as dashed lines.
 
-    Peers are teal, amber if suspected by others, red if crashed, grey if not running.  A key is red
-    if a live peer of its replica set lacks it.  The text below counts them and names the active
-    faults.  An `operation` is told in the middle, with lines to its replicas and its path.
+    A peer is teal normally, amber if others suspect it, red if it has crashed, and grey if it is
+    not running. A key is red if it has fewer up-to-date copies than replicas. The caption counts
+    these problems and names the active faults.
+
+    If `operation` is given, it is drawn instead of the lost messages. Its request and result appear
+    in the centre, with lines to its replicas and along its route.
     """
     told = [title, _unwell(snapshot), *(fault.says for fault in snapshot.faults[:4])]
     if len(snapshot.faults) > 4:
@@ -73,13 +76,16 @@ def ring(snapshot: Snapshot, title: str, operation: OperationView | None = None)
 
 
 def spread_angles(wanted: Sequence[float], gap: float) -> list[float]:
-    """Return angles near the wanted ones, in their order, about `gap` or more apart."""
+    """Move the `wanted` angles apart until neighbours differ by about `gap` radians or more.
+
+    The order of the angles is kept. `gap` is reduced if the circle is too small for it.
+    """
     found, gap = list(wanted), min(gap, 0.95 * _TURN / max(1, len(wanted)))
     order = sorted(range(len(found)), key=found.__getitem__)
     for _ in range(100):
         moved = False
         for place, one in enumerate(order):
-            other = order[place - 1]  # the one before, around the circle
+            other = order[place - 1]  # For the first angle, this wraps around to the last.
             between = found[one] - found[other] + (_TURN if place == 0 else 0)
             if len(order) > 1 and between < gap - 1e-3:
                 found[one] += (gap - between) / 2
@@ -109,7 +115,10 @@ def _peers(peers: Sequence[PeerView], angles: Sequence[float]) -> Iterator[str]:
 
 
 def _labels_of(snapshot: Snapshot) -> dict[int, str]:
-    """Return by index of a peer the first line of what the look of a user's node says."""
+    """Return the first line of each node's custom label, keyed by the peer's index.
+
+    The result is empty if there are too many peers to label.
+    """
     looks = snapshot.looks if len(snapshot.peers) <= _LABELLED else ()
     return {i: look.label[0] for i, look in enumerate(looks) if look.label}
 
@@ -132,7 +141,7 @@ def _operation(operation: OperationView, angles: Sequence[float]) -> Iterator[st
             if end is None or reply.tick < end or reply.target == 0
         }
     x, y = _at(angles[operation.coordinator - 1], PEERS)
-    # A line through the words in the middle would seem to strike them out.
+    # Clip the lines around the centre, where they would look like a strike-through of the text.
     outside = f"M0 0H{SIDE}V{SIDE}H0ZM{SIDE / 2 - 85} {SIDE / 2 - 36}h170v84h-170Z"
     yield f'<clipPath id="outside"><path clip-rule="evenodd" d="{outside}"/></clipPath>'
     for replica in operation.replicas:
@@ -150,7 +159,7 @@ def _operation(operation: OperationView, angles: Sequence[float]) -> Iterator[st
         )
     outcome = operation.outcome
     result = _ENDINGS.get(outcome, outcome or "")
-    # The value of an operation that has failed may be the one that it was to write.
+    # A failed operation's value may be the one that it tried to write, so it is not a result.
     if operation.value and outcome == "success":
         result = operation.value
     count = f"{len(heard)} of {len(operation.replicas)} replicas answered"
@@ -168,7 +177,7 @@ def _operation(operation: OperationView, angles: Sequence[float]) -> Iterator[st
 
 
 def _cut(text: str, letters: int) -> str:
-    """Return a user's text for the picture; a control character would make it invalid XML."""
+    """Shorten and escape a user's text. Control characters are blanked, as XML forbids them."""
     return escape(blank_unprintable(text if len(text) <= letters else f"{text[: letters - 1]}…"))
 
 
@@ -188,7 +197,7 @@ def _lacks_copies(key: KeyView) -> bool:
 
 
 def _unwell(snapshot: Snapshot) -> str:
-    """Return how many peers and keys are red or amber; empty if none."""
+    """Return a summary such as "1 crashed, 2 suspected", or "" if all peers and keys are fine."""
     peers, keys = snapshot.peers, snapshot.keys or ()
     lacking = f"of {len(keys)} keys lack a copy" if len(keys) > 1 else "key lacks a copy"
     counts = {
@@ -215,5 +224,5 @@ def _radius(peers: Sequence[PeerView]) -> float:
 
 
 def _at(angle: float, radius: float) -> tuple[float, float]:
-    """Return a place; angle 0 is at the top, and they go clockwise."""
+    """Return the (x, y) pixel position for polar coordinates. Angles run clockwise from the top."""
     return round(SIDE / 2 + radius * sin(angle), 1), round(SIDE / 2 - radius * cos(angle), 1)

@@ -1,4 +1,4 @@
-"""One run in a notebook or script: tables, plots, branches and explanations."""
+"""Run a scenario from a notebook or script, and inspect it with tables, plots and explanations."""
 
 from __future__ import annotations
 
@@ -69,26 +69,33 @@ from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot
 if TYPE_CHECKING:
     from ringscope.why.explanation import Explanation
 
-#: See `load`.
+#: The ways to specify a scenario. `load` describes them.
 ScenarioSource = Scenario | PathLike[str] | str | type
-#: Distinguishes the text of a `.conf` from a name: it begins with a setting, or has several lines.
+#: Matches the text of a `.conf` but not a name: the text starts with a setting or has a newline.
 _TEXT = re.compile(r"\n|^\s*\w+\s*:\s|^\s*(?i:MAX_NNB)\s*[:=]\s*\d+(?![\w./])")
-#: The values that are part of a `RunName`; the seed of a `Run` is that of its text.
+#: The keyword arguments that are passed to `RunName`. The seed is not one of them, because a `Run`
+#: reads its seed from the scenario's text.
 _OF_NAME = ("node", "membership", "rules")
 _CHANGES = (MembersJoined, MembersSuspected, MembersTrusted, MembersRemoved)
-#: Events that other tables cover.
+#: Events that `Run.events` leaves out, because other tables cover them.
 _COUNTED = (*_CHANGES, NodeChanged, RunStarted, MessagesCounted, TickEnded)
 
 
 def load(scenario: ScenarioSource, timeline: str = "", **values: object) -> Scenario:
-    """Return a scenario with other values.
+    """Load a scenario, optionally with more actions or different settings.
 
-    scenario: name of a shipped one such as `read`, path of a `.conf` or of a recording
-    (`events.jsonl`), the text of a `.conf`, or a node: a class derived from `Node`, or its `.py`.
-    timeline: `AT` lines to add.
-    values: settings in small letters, as in `seed=7, peers=20, fanout=1`; None: the default.
-    `node` takes a class or a `.py`, too.
-    Raises `ScenarioError` for values that no `.conf` could have.
+    Args:
+        scenario: The name of a shipped scenario such as `"read"`, the path of a `.conf` file or of
+            a recording (`events.jsonl`), the text of a `.conf` file, or a `Scenario`. You can also
+            pass a node, as a subclass of `Node` or the path of its `.py` file.
+        timeline: `AT` lines to add, such as `"AT 150 FAIL 3"`.
+        **values: Settings to change, with their names in lower case, as in `seed=7, peers=20,
+            fanout=1`. None resets a setting to its default. `node` also accepts a class or the path
+            of a `.py` file.
+
+    Raises:
+        ScenarioError: If the scenario or a value is invalid, or if the node is not deterministic.
+        TypeError: If a keyword is not the name of a setting.
     """
     loaded, notes = load_quietly(scenario, timeline, values)
     NotedText(loaded.text, notes).reported(loaded.name)
@@ -99,7 +106,11 @@ def load(scenario: ScenarioSource, timeline: str = "", **values: object) -> Scen
 def load_quietly(
     scenario: ScenarioSource, timeline: str, values: Mapping[str, object]
 ) -> tuple[Scenario, tuple[str, ...]]:
-    """Return the scenario of `load` unchecked, with those of its notes that are news."""
+    """Load a scenario like `load`, but return the parser's notes instead of reporting them.
+
+    The determinism check is skipped. If `scenario` is already a `Scenario`, the notes that it had
+    before are left out.
+    """
     known, values = scenario.notes if isinstance(scenario, Scenario) else (), dict(values)
     is_text = isinstance(scenario, str) and _TEXT.search(scenario)
     named: dict[str, Any] = {}
@@ -116,7 +127,7 @@ def load_quietly(
     if timeline:
         text = with_final_newline(plain_text(scenario.text)) + with_final_newline(timeline)
         scenario = parse_scenario(text, scenario.name, rules=scenario.rules)
-    # What was assumed about the spelling shows only in the first reading.
+    # Only the first parse has notes about spelling, because it normalizes the text.
     notes = dict.fromkeys(
         (*(one for one in typed.notes if one not in typed.idle_words), *scenario.notes)
     )
@@ -124,12 +135,25 @@ def load_quietly(
 
 
 def run(scenario: ScenarioSource, timeline: str = "", **values: object) -> Run:
-    """Run a scenario, given and varied as for `load`."""
+    """Load a scenario and return its `Run`.
+
+    The simulation itself happens when you first use a result of the run.
+
+    Args:
+        scenario: The scenario or node to run, in any form that `load` accepts.
+        timeline: `AT` lines to add, such as `"AT 150 FAIL 3"`.
+        **values: Settings to change, as in `seed=7, peers=20`. None resets a setting to its
+            default.
+
+    Raises:
+        ScenarioError: If the scenario or a value is invalid, or if the node is not deterministic.
+        TypeError: If a keyword is not the name of a setting.
+    """
     return Run(load(scenario, timeline, **values))
 
 
 class _Played(NamedTuple):
-    """What a `Run` keeps of its `RunEngine`."""
+    """The results that a `Run` keeps after its `RunEngine` has finished."""
 
     history: History
     judge: RunJudge
@@ -137,7 +161,7 @@ class _Played(NamedTuple):
 
 
 class _AttributeChanges:
-    """Collects the rows of `Run.attributes`."""
+    """An event observer that collects the rows of the table `Run.attributes`."""
 
     def __init__(self) -> None:
         self.rows: list[tuple[object, ...]] = []
@@ -149,10 +173,17 @@ class _AttributeChanges:
 
 @dataclass(frozen=True, repr=False)
 class Run:
-    """A run of `scenario` with its seed, from the first tick to the last.
+    """One complete run of a scenario, with tables, plots and explanations of what happened.
 
-    It is played once for its history, grade and attributes, when one of them is first needed, and
-    again for details.  Tables are pandas frames, or `Table` without pandas.
+    The run is simulated when a result is first needed. Its history and verdict are cached, while
+    details such as `messages` are computed by simulating it again. A notebook displays a `Run` as a
+    dashboard.
+
+    Tables are pandas data frames. If pandas is not installed, they are `Table` objects, which are
+    dicts of columns.
+
+    Attributes:
+        scenario: The scenario that is run, including its seed.
     """
 
     scenario: Scenario
@@ -161,7 +192,7 @@ class Run:
         return Run, (self.scenario,)
 
     def __repr__(self) -> str:
-        """Name the run, its verdict, its operations without success and its properties."""
+        """Summarize the run, with its verdict, its unsuccessful operations and its properties."""
         scenario, history = self.scenario, self.history
         unsuccessful = sum(one.outcome != "success" for one in history.operations)
         verdicts = summarize_properties(history.properties)
@@ -192,7 +223,7 @@ class Run:
         )
 
     def _repr_html_(self) -> str:
-        """Return the whole dashboard, in a frame without access to the notebook."""
+        """Return the run's dashboard in a sandboxed iframe, which cannot access the notebook."""
         try:
             page = self._page()
         except ValueError as error:
@@ -203,22 +234,25 @@ class Run:
 
     @property
     def id(self) -> str:
-        """The run id: the same wherever this run is computed."""
+        """The run id, a hash of the run's inputs that is the same on every machine."""
         return self._inputs.run_id
 
     @property
     def run_id(self) -> str:
-        """The run id, by the name that REST has for it."""
+        """The same value as `id`, under the name that the REST API uses."""
         return self.id
 
     @property
     def history(self) -> History:
-        """All that happened: operations, marks with their sentences, series and properties."""
+        """The `History` of the run, with its operations, counts per tick and properties.
+
+        Its `marks` are the notable events, each with a sentence that describes it.
+        """
         return self._played.history
 
     @cached_property
     def verdict(self) -> RunVerdict:
-        """The verdict, as everywhere: its `outcome` is "passed", "failed" or "undecided"."""
+        """The verdict on the run. Its `outcome` is "passed", "failed" or "undecided"."""
         return self._played.judge.verdict(summarize_properties(self.history.properties))
 
     @cached_property
@@ -227,7 +261,7 @@ class Run:
 
     @cached_property
     def _played(self) -> _Played:
-        # The engine is not kept: its cluster may take gigabytes.
+        # We do not keep the engine, because its cluster can take gigabytes of memory.
         engine = RunEngine(self._inputs, self.scenario.name, also=[changes := _AttributeChanges()])
         with deferred_gc():
             engine.finish()
@@ -237,7 +271,10 @@ class Run:
 
     @property
     def _is_played(self) -> bool:
-        """Whether the history has been built.  Without it, one table alone takes half the time."""
+        """Whether `_played` is already cached.
+
+        If not, computing a single table directly takes half as long as building the whole history.
+        """
         return "_played" in vars(self)
 
     @cached_property
@@ -248,22 +285,34 @@ class Run:
 
     @property
     def operations(self) -> Any:
-        """Client operations with their outcomes; a missing `ended` means pending at the end."""
+        """A table of the client operations and their outcomes.
+
+        `ended` is missing for an operation that was still pending when the run ended.
+        """
         return self._table(OPERATIONS)
 
     @property
     def messages(self) -> Any:
-        """All messages with sender, receiver and fate; pass an `id` to `why`."""
+        """A table of all messages, with sender, receiver and delivery outcome (`fate`).
+
+        Pass a message's `id` to `why` for an explanation.
+        """
         return self._table(MESSAGES)
 
     @property
     def series(self) -> Any:
-        """Counts per tick; see `ringscope.history.run_history.Series`."""
+        """A table with one row per tick that counts messages, members and copies of keys.
+
+        `ringscope.history.run_history.Series` describes the columns.
+        """
         return self._table(SERIES)
 
     @property
     def attributes(self) -> Any:
-        """Every change of an attribute of a user's node; see `events.NodeChanged`."""
+        """A table of every change to an attribute of a user's node.
+
+        The columns are `tick`, `peer`, `attribute` and `value`.
+        """
         if self._is_played:
             rows = self._played.attributes
         else:
@@ -273,7 +322,11 @@ class Run:
 
     @property
     def members(self) -> Any:
-        """Changes of member lists: members joined, suspected, trusted or removed, by observer."""
+        """A table of all changes to the peers' member lists.
+
+        The columns are `tick`, `observer` (the peer whose list changed), `member` and `change`. A
+        change is "joined", "suspected", "trusted" or "removed".
+        """
         return table(
             ("tick", "observer", "member", "change"),
             (
@@ -286,7 +339,11 @@ class Run:
 
     @property
     def events(self) -> Any:
-        """All other events, with a column for every field; see docs/reference/exports.md."""
+        """A table of the run's events, with one column for each event field.
+
+        Member list changes, attribute changes and per-tick counts are left out, because they are in
+        `members`, `attributes` and `series`. See docs/reference/exports.md for the events.
+        """
         found = [
             msgspec.to_builtins(event, enc_hook=to_json_value)
             for event in self._events()
@@ -297,12 +354,15 @@ class Run:
 
     @property
     def properties(self) -> Any:
-        """The properties at the end of the run, and when each was first violated."""
+        """A table of the checked properties, with the final status and first violation of each."""
         return table_of(PropertySummary, summarize_properties(self.history.properties))
 
     @property
     def grade(self) -> Any:
-        """The checks of the course's official rules; empty if they do not cover the scenario."""
+        """A table of the course's official checks, with the points that this run earns in each.
+
+        The table is empty if the course has no test for this scenario.
+        """
         return table(CHECKS, map(check_row, self._checks()))
 
     def _table(self, rows: Rows) -> Any:
@@ -325,7 +385,14 @@ class Run:
     # --- questions ----------------------------------------------------------------------------
 
     def at(self, tick: int) -> RunSnapshot:
-        """Return the state after `tick` ticks."""
+        """Return a snapshot of the cluster after `tick` ticks have run.
+
+        Args:
+            tick: The number of completed ticks, from 0 (the initial state) to `scenario.ticks`.
+
+        Raises:
+            ValueError: If `tick` is outside that range.
+        """
         if not 0 <= tick <= self.scenario.ticks:
             raise ValueError(f"the run has {self.scenario.ticks} ticks, so none is {tick}")
         with deferred_gc(), self._rerun.cluster_at(index(tick)) as cluster:
@@ -344,15 +411,31 @@ class Run:
         key: str | None = None,
         check: str | None = None,
     ) -> Explanation:
-        """Return why something happened, in sentences and `steps`.
+        """Explain why something happened in this run.
 
-        what: number of an operation (why did it end like this?) or id of a message.
-        suspect, removed: or the peer that was suspected or removed, by peer `by`, the last time
-        before tick `before`.
-        violated: or the name of a property, such as "invariant".
-        listed, key: or a peer that `by` lists or does not, or a key, before tick `before`.
-        check: or the id of a check of the course, such as "read.2".
-        Raises `QueryError` if it never happened.
+        Ask exactly one question per call, such as `why(103)`, `why("100m5")` or `why(suspect=3,
+        by=5)`.
+
+        Args:
+            what: The number of an operation, to explain its outcome, or the id of a message.
+            suspect: A peer. Explains why peer `by` last suspected it.
+            removed: A peer. Explains why peer `by` last removed it.
+            by: The observing peer. It is required with `suspect`, `removed` and `listed`, and not
+                allowed with other questions.
+            before: Consider only the ticks before this one. None means the whole run. It applies to
+                `suspect`, `removed`, `listed` and `key`, and is ignored otherwise.
+            violated: The name of a property, such as "invariant". Explains its first violation.
+            listed: A peer. Explains why it is or is not in the member list of peer `by`.
+            key: A key. Explains why some peers have its newest copy and others do not.
+            check: The id of one of the course's checks, such as "read.2". Explains its result.
+
+        Returns:
+            The explanation. Print it to read it, or use its `steps` in code.
+
+        Raises:
+            QueryError: If the run cannot answer the question, for example because the event never
+                happened.
+            TypeError: If the arguments do not form exactly one question.
         """
         from ringscope.why.check import explain_check
         from ringscope.why.queries import (
@@ -375,13 +458,13 @@ class Run:
         if key is not None:
             return self._answer(WhyKey(key, before))
         if check is not None:
-            from ringscope.grader import causes_of_check  # slow to import, and seldom needed
+            from ringscope.grader import causes_of_check  # This import is slow and rarely needed.
 
             ticks = self.scenario.ticks
             return self._drawn(explain_check(self._inputs, check, ticks, advise=causes_of_check))
         if isinstance(what, str):
             return self._answer(WhyMessage(what))
-        if what is not None:  # a number from a table is numpy's, and no `int`
+        if what is not None:  # A number taken from a table is a numpy integer, not an `int`.
             return self._answer(WhyOperation(index(what)))
         assert by is not None
         if listed is not None:
@@ -402,11 +485,25 @@ class Run:
         return explanation.with_figures(partial(figures_html, inputs=self._inputs))
 
     def branch(self, tick: int, *actions: str) -> Run:
-        """Return the run that equals this one up to `tick`, and then has these `actions` too."""
+        """Return a new run of this scenario with extra actions at `tick`.
+
+        Both runs are identical before that tick. The existing later actions are kept.
+
+        Args:
+            tick: The tick at which the actions happen.
+            *actions: Actions as in a scenario's timeline but without `AT`, such as `"FAIL 3"`.
+
+        Raises:
+            ScenarioError: If an action is invalid.
+        """
         return run(self.scenario, "".join(f"AT {tick} {action}\n" for action in actions))
 
     def compare(self, other: Run) -> Comparison:
-        """Return the differences to `other`, and since when they exist."""
+        """Compare this run with `other`, up to the last tick that both have.
+
+        The result lists the differences in settings, actions and results. Its `differ_at` is the
+        number of ticks after which the states first differ, or None if they never do.
+        """
         until = min(self.scenario.ticks, other.scenario.ticks)
         settings = changed_settings(*((run.scenario, run.scenario.seed) for run in (self, other)))
         divergences = divergence_ticks(self.scenario.timeline, other.scenario.timeline)
@@ -428,18 +525,33 @@ class Run:
     # --- plots and files ----------------------------------------------------------------------
 
     def plot(self, name: str = "members") -> Any:
-        """Return a plotly figure of the counts per tick: ``traffic``, ``members`` or ``copies``."""
-        from plotly.graph_objects import Figure  # takes as long as all else together
+        """Return a plotly figure of counts per tick.
+
+        Args:
+            name: What to plot: "traffic", "members" or "copies".
+
+        Raises:
+            ValueError: If there is no plot called `name`.
+        """
+        from plotly.graph_objects import Figure  # This import takes as long as all others together.
 
         if name not in PLOTS:
             raise ValueError(f"there is no plot {name}; there are {', '.join(PLOTS)}")
         return Figure(PLOTS[name](self.history))
 
     def save(self, path: PathLike[str] | str) -> None:
-        """Write the run to `path`, in the format of its ending.
+        """Save the run to `path`, in a format chosen by the file extension.
 
-        `.html`: the dashboard as one self-contained file.  `.conf`: the scenario with its seed.
-        `.jsonl`: all events.  No ending: a folder with the logs of the course's program.
+        - `.html` writes the dashboard as one self-contained file.
+        - `.conf` writes the scenario with its seed.
+        - `.jsonl` writes all events, one per line.
+        - No extension writes a folder with the same logs as the course's program.
+
+        Raises:
+            ValueError: If the extension is unknown, or if the HTML page cannot be created, for
+                example because the run is too large.
+            FileExistsError: If saving would overwrite a file that Ringscope did not write in this
+                format.
         """
         path, conf = Path(path), self._inputs.conf
         if path.suffix in (".conf", ".html", ".jsonl"):
@@ -464,13 +576,20 @@ class Run:
 
 
 class RunSnapshot:
-    """The state of `run` after some ticks; `snapshot` is what the dashboard draws of it."""
+    """The state of a run after some number of ticks, as returned by `Run.at`.
+
+    A notebook displays it as a picture of the ring.
+
+    Attributes:
+        run: The run that the snapshot belongs to.
+        snapshot: The underlying `Snapshot`, which is the data that the dashboard draws.
+    """
 
     def __init__(self, run: Run, snapshot: Snapshot) -> None:
         self.run, self.snapshot = run, snapshot
 
     def __repr__(self) -> str:
-        """Count the peers by their state, and the keys."""
+        """Summarize the number of peers in each state and the number of keys."""
         states = [peer.state for peer in self.snapshot.peers]
         counts = ", ".join(f"{states.count(state)} {state}" for state in dict.fromkeys(states))
         name, keys = self.run.scenario.name, self.snapshot.key_count
@@ -482,18 +601,24 @@ class RunSnapshot:
 
     @property
     def peers(self) -> Any:
-        """State of each peer, and how the other peers see it; see `PeerView`."""
+        """A table of each peer's state, and of how many other peers list or suspect it.
+
+        `PeerView` describes the columns.
+        """
         return table_of(PeerView, self.snapshot.peers)
 
     @property
     def keys(self) -> Any:
-        """Replica set and copies of each key; see `KeyView`."""
-        # The snapshot is for drawing, and lists only the first keys.
+        """A table of all keys, with the replicas of each key and the peers that hold a copy.
+
+        `KeyView` describes the columns.
+        """
+        # The snapshot is meant for drawing, so it has only the first keys.
         with self.run._rerun.cluster_at(self.snapshot.tick) as cluster:
             return table_of(KeyView, cluster.key_views())
 
     def ring(self) -> SvgPicture:
-        """Draw the peers and keys on their ring."""
+        """Return an SVG picture of the peers and keys on the hash ring."""
         return ring(self.snapshot, f"{self.run.scenario.name} after {self.snapshot.tick} ticks")
 
 
@@ -503,10 +628,10 @@ CHECKS = ("check", "title", "points", "max", "passed", "reason", "tick")
 
 
 def check_row(check: Check) -> tuple[object, ...]:
-    """Return a check as a row below `CHECKS`."""
+    """Convert a check of a grade to a table row with the columns in `CHECKS`."""
     return (
         check.id, check.title, check.points, check.max, check.passed, check.reason, check.tick,
     )  # fmt: skip
 
 
-Moment = RunSnapshot  # its name in release 0.6
+Moment = RunSnapshot  # This alias keeps the name from release 0.6 working.

@@ -1,4 +1,4 @@
-"""Many runs over parameters and seeds, on all cores of this machine or on a cluster."""
+"""Measure or grade many runs, over parameters and seeds, on all local cores or on a cluster."""
 
 import json
 import logging
@@ -31,14 +31,17 @@ from ringscope.simulation.inputs import RunInputs
 
 Item = TypeVar("Item")
 Result = TypeVar("Result")
-#: Entered when there is work to share; gives an executor, or None for this process.
+#: A context manager that provides an executor, or None to work in this process. It is entered only
+#: when the work begins.
 Workers = AbstractContextManager[Executor | None]
 
-#: The most runs given to a process at a time; a sweep of no more stays in this process.
+#: The maximum number of runs that a worker gets at once. A sweep with at most this many runs stays
+#: in this process.
 BATCH = 20
-#: With fewer batches, a few long runs would leave all processes but one idle.
+#: The minimum number of batches. With fewer, a few long runs could leave most workers idle.
 _LEAST_BATCHES = 16
-#: Processor seconds for which runs are timed here, and that the rest must take to need processes.
+#: `map_on_demand` first times runs in this process for `_TRIAL` CPU seconds. It starts workers only
+#: if the remaining runs would take more than `_WORTH_PROCESSES` CPU seconds.
 _TRIAL, _WORTH_PROCESSES = 0.3, 1.5
 DEFAULT_SEEDS = range(1, 101)
 
@@ -51,19 +54,33 @@ def sweep(
     resume: PathLike[str] | str | None = None,
     **values: object,
 ) -> Any:
-    """Measure runs of a scenario with every combination of `values` and every seed.
+    """Run a scenario with every combination of `values` and every seed, and measure each run.
 
-    scenario, values: as for `load`.  Each value of a list or array is tried and becomes a column of
-    the result, before `seed` and the numbers of the `measures`.  All combinations use the same
-    seeds, so they can be compared in pairs; `run` with the values and seed of a row repeats it.
-    measures: classes, or the names of those in `rs.measures`.
-    seeds: numbers, or a text such as `"1-20"`; or `seed`, one or several, like any other value.
-    executor: any of `concurrent.futures`, such as `client.get_executor()` of a Dask cluster; None:
-    all cores of this machine.
-    resume: file that stores each finished run, so that an interrupted sweep continues; after a
-    measure has changed, all runs are measured again.
-    Raises `ScenarioError`, before anything runs, if a combination is impossible.
-    After Ctrl-C, the `table` of the `KeyboardInterrupt` has the rows of the finished runs.
+    All combinations use the same seeds, so their results can be compared pairwise. To repeat the
+    run of a row, pass its values and seed to `run`.
+
+    Args:
+        scenario: The scenario or node to run, in any form that `load` accepts.
+        *measures: What to measure, as `Measure` classes or names from `rs.measures`.
+        seeds: The seeds, as numbers or as a string such as `"1-20"`. The default is 1 to 100.
+            Alternatively, pass one or several seeds as `seed`, like any other setting.
+        executor: A `concurrent.futures` executor, such as `client.get_executor()` for a Dask
+            cluster. None uses all cores of this machine, unless the sweep is very small.
+        resume: A file that stores the results of each finished run, so that an interrupted sweep
+            can continue. If a measure has changed, all runs are measured again. None stores
+            nothing.
+        **values: Settings, as for `load`. For a list or array, as in `fanout=[1, 2, 3]`, each value
+            is tried.
+
+    Returns:
+        A table with one row per run. Its columns are the settings that were given as lists, then
+        `seed`, then the numbers from the measures.
+
+    Raises:
+        ScenarioError: If a combination, a seed or a measure's name is invalid. This is checked
+            before anything runs.
+        TypeError: If no measure is given, or if a keyword is not the name of a setting.
+        KeyboardInterrupt: After Ctrl-C. Its `table` attribute has the rows of the finished runs.
     """
     if not measures:
         raise TypeError("name what to measure, such as rs.measures.detection")
@@ -77,21 +94,25 @@ def sweep(
 
 
 def _stopped_with(columns: Sequence[str], rows: Sequence[Sequence[object]]) -> KeyboardInterrupt:
-    """Return Ctrl-C with a `table`; only with this very class does Python end as after that key."""
+    """Return a `KeyboardInterrupt` whose `table` attribute has the finished rows.
+
+    It cannot be a subclass, because Python exits with the status of Ctrl-C only for this exact
+    class.
+    """
     stop = KeyboardInterrupt(f"sys.last_value.table has the {len(rows)} finished rows")
     vars(stop)["table"] = table(columns, rows)
     return stop
 
 
 class SweepStopped(KeyboardInterrupt):
-    """Ctrl-C during `sweep_rows`, with its result for the runs that were finished."""
+    """Raised by `sweep_rows` on Ctrl-C, with the `columns` and `rows` of the finished runs."""
 
     def __init__(self, columns: list[str], rows: list[list[object]]) -> None:
         self.columns, self.rows = columns, rows
 
 
 def _read_measure(given: object) -> type[Measure]:
-    # A function that makes a measure works, too, and so does a class with the same methods.
+    # We also accept a function that returns a measure, and any class with the same methods.
     if callable(given) and hasattr(given, "__name__"):
         return cast(type[Measure], given)
     if not isinstance(given, str):
@@ -108,9 +129,10 @@ def _is_shipped(measure: type[Measure]) -> bool:
 
 
 def read_seeds(seeds: Iterable[int] | str) -> list[int]:
-    """Return each seed once; raises `ScenarioError` for a seed that is no whole number.
+    """Convert numbers, or a range such as "1-20", to a list of seeds without duplicates.
 
-    It logs a warning if there is no seed, or if a `.conf` could not have one of them.
+    Raises `ScenarioError` if a seed is not a whole number. Logs a warning if there are no seeds, or
+    if a seed is outside the range that a `.conf` allows.
     """
     try:
         if isinstance(seeds, str):
@@ -145,10 +167,11 @@ def sweep_rows(
     share: Callable[..., Generator[Numbers, None, None]] | None = None,
     resume: PathLike[str] | str | None = None,
 ) -> tuple[list[str], list[list[object]]]:
-    """Like `sweep`, but return the names of the columns, and a row for each run.
+    """Run a sweep like `sweep`, but return the column names and a list with one row per run.
 
-    share: maps a function over the runs that are not stored yet, as `map_runs` does; None: as
-    `sweep` does without an executor.
+    `share` distributes the work. It is called with a function and the runs that have no stored
+    result, and yields the results in order. With None, all local cores are used. Raises
+    `SweepStopped` on Ctrl-C.
     """
     share = share or _sharing(None, measures)
     values, measures = dict(values), [*dict.fromkeys(measures)]
@@ -197,7 +220,7 @@ def sweep_rows(
 
 
 def _labels(nodes: Sequence[type]) -> dict[type, str]:
-    """Return the name of each class, with a number if another one has the same."""
+    """Return each node class's name, with a number added if several classes share that name."""
     labels = {}
     for node in nodes:
         alike = [one for one in nodes if one.__name__ == node.__name__]
@@ -210,7 +233,7 @@ def _is_several(value: object) -> bool:
 
 
 def _distinct(values: Any) -> list[Any]:
-    """Return each value once; those of numpy and pandas as Python's."""
+    """Return `values` without duplicates, converting numpy and pandas values to Python types."""
     return [*dict.fromkeys(values.tolist() if hasattr(values, "tolist") else values)]
 
 
@@ -219,12 +242,26 @@ def grade(
     seeds: Iterable[int] | str | None = None,
     executor: Executor | None = None,
 ) -> Any:
-    """Grade scenarios by the course's official rules; return every check of every seed.
+    """Grade scenarios by the course's official rules.
 
-    Defaults: the seven scenarios of the course, each with its own seed.
-    seeds, executor, and Ctrl-C: as for `sweep`.
-    A node is graded by the scenarios of the assignments that it implements.
-    Where more happens than the course's tests, the properties are checks, too, without points.
+    If a scenario contains more than the course's test, such as extra faults, its properties are
+    included as checks without points.
+
+    Args:
+        *scenarios: Scenarios or nodes, in any form that `load` accepts. The default is the seven
+            scenarios of the course. A node is graded on the scenarios of the assignments that it
+            implements.
+        seeds: The seeds, as numbers or as a string such as `"1-20"`. None uses each scenario's own
+            seed.
+        executor: A `concurrent.futures` executor. None uses all cores of this machine, unless there
+            are only a few runs.
+
+    Returns:
+        A table with one row per scenario, seed and check, with the points and the reason.
+
+    Raises:
+        ScenarioError: If a scenario or a seed is invalid.
+        KeyboardInterrupt: After Ctrl-C. Its `table` attribute has the rows of the finished runs.
     """
     given = scenarios or [shipped()[name] for name in COURSE_SCENARIOS]
     chosen = [None] if seeds is None else read_seeds(seeds)
@@ -250,7 +287,7 @@ def _grade_rows(run: RunInputs) -> list[tuple[object, ...]]:
 def map_runs(
     work: Callable[[Item], Result], runs: Sequence[Item], workers: Workers
 ) -> Generator[Result, None, None]:
-    """Yield `work` of every run, in order, and show the progress after each batch."""
+    """Yield `work(run)` for each run in order, computed by `workers`, and show the progress."""
     show = _progress() if len(runs) > BATCH else str
     batch = min(BATCH, max(1, len(runs) // _LEAST_BATCHES))
     with workers as executor, closing(map_parallel(work, runs, executor, batch)) as results:
@@ -264,7 +301,10 @@ def map_runs(
 def map_on_demand(
     work: Callable[[Item], Result], runs: Sequence[Item], workers: Workers
 ) -> Generator[Result, None, None]:
-    """Like `map_runs`, but start the `workers` only if the work would outlast their start."""
+    """Yield `work(run)` for each run in order, and start `workers` only if that saves time.
+
+    The first runs are done in this process, to estimate how long the others will take.
+    """
     begun = process_time()
     for done, run in enumerate(runs):
         seconds = process_time() - begun
@@ -284,7 +324,10 @@ def _sharing(
 def _map_on(
     executor: Executor | None, work: Callable[[Item], Result], runs: Sequence[Item], code: str = ""
 ) -> Generator[Result, None, None]:
-    """Map on `executor`; without one, on all cores if there are several batches."""
+    """Map `work` over `runs` on `executor`, or on a local process pool if there are many runs.
+
+    `code` is a fingerprint of the user's code. A pool is reused only for the same fingerprint.
+    """
     if executor is not None or len(runs) <= BATCH:
         return map_runs(work, runs, nullcontext(executor))
     from ringscope.parallel.pool import reused_pool
@@ -293,8 +336,9 @@ def _map_on(
 
 
 def _progress() -> Callable[[str], object]:
-    """Return a function that shows a line in place of the previous one, if there is a terminal or
-    notebook.
+    """Return a function that shows a line of progress, replacing the previous line.
+
+    Outside a terminal or a notebook, the function shows nothing.
     """
     # A script may have imported ipykernel without running in one.
     if "ipykernel" in sys.modules and sys.modules["IPython"].get_ipython() is not None:
@@ -308,9 +352,10 @@ def _progress() -> Callable[[str], object]:
 
 
 class SweepResults(dict[str, Numbers]):
-    """Numbers of `measures` by run id; `path`: file that stores them, one run a line.
+    """The measured numbers of each run, keyed by run id, and optionally saved in a file.
 
-    Lines of other measures are ignored, and so are damaged ones, as after an interruption.
+    The file at `path` has one line of JSON per run, and existing results are loaded from it. Lines
+    for other measures are ignored, as are damaged lines, which an interruption can leave.
     """
 
     def __init__(
@@ -325,10 +370,10 @@ class SweepResults(dict[str, Numbers]):
             self._file.seek(0)
             text = self._file.read()
             last = text.rpartition(b"\n")[2]
-            if b'[["'.startswith(last[:3]):  # nothing, or a line that was interrupted
+            if b'[["'.startswith(last[:3]):  # The last line is empty or an unfinished result.
                 text = text.removesuffix(last)
                 self._file.truncate(len(text))
-            else:  # a user's note
+            else:  # The user has written the last line, so we keep it.
                 self._file.write(b"\n")
             for line in text.splitlines():
                 try:
@@ -346,10 +391,10 @@ class SweepResults(dict[str, Numbers]):
             self._file.close()
 
     def add(self, run: str, numbers: Numbers) -> None:
-        """Store the numbers of `run`."""
+        """Store the numbers for the run id `run`, and append them to the file, if any."""
         self[run] = numbers
         if self._file is not None:
-            # Not msgspec, which writes null for infinity.
+            # We do not use msgspec here, because it writes infinity as null.
             row = (self._names, run, dict(numbers))
             line = json.dumps(row, separators=(",", ":"), default=to_json_value)
             self._file.write(f"{line}\n".encode())

@@ -1,4 +1,4 @@
-"""Tables of results: pandas frames, or plain columns without pandas."""
+"""Build result tables, as pandas data frames or as plain dicts if pandas is not installed."""
 
 from collections.abc import Iterable, Sequence
 from typing import Any
@@ -7,11 +7,10 @@ import msgspec
 
 
 class Table(dict[str, list[object]]):
-    """Columns by name, of equal length.  Returned when pandas is not installed.
+    """A dict of equally long columns, which replaces a data frame if pandas is not installed.
 
-    Like a pandas frame it has `columns`, its length is the number of rows, and it iterates over the
-    names of its columns.  `polars.DataFrame(table)`, `pyarrow.table(table)` and
-    `pandas.DataFrame(table)` accept it.
+    As with a data frame, `len` gives the number of rows, while `columns` and iteration give the
+    column names. You can pass it to `polars.DataFrame`, `pyarrow.table` or `pandas.DataFrame`.
     """
 
     def __len__(self) -> int:
@@ -26,7 +25,7 @@ class Table(dict[str, list[object]]):
         return list(self)
 
     def __repr__(self) -> str:
-        """Say how large it is, and what its first rows are."""
+        """Show the number of rows, the column names and the first ten rows."""
         rows = [*zip(*self.values(), strict=True)]
         lines = [", ".join(map(str, row)) for row in [self.keys(), *rows[:10]]]
         return "\n".join([f"{len(rows)} rows; install pandas to see them as a frame", *lines])
@@ -44,12 +43,12 @@ def table(columns: Sequence[str], rows: Iterable[Sequence[object]]) -> Any:
 
 
 def table_of(kind: type[msgspec.Struct], values: Iterable[msgspec.Struct]) -> Any:
-    """Return a table with a column for each field of `kind`."""
+    """Return a table with one row per struct in `values` and one column per field of `kind`."""
     return table(kind.__struct_fields__, map(msgspec.structs.astuple, values))
 
 
 def _typed(column: list[object]) -> object:
-    """Keep whole numbers whole in a column with missing values."""
+    """Give an integer column with missing values pandas' nullable type, so it is not float."""
     import pandas as pd
 
     whole = all(value is None or type(value) is int for value in column)

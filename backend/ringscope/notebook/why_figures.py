@@ -1,4 +1,4 @@
-"""The pictures of an explanation: its deciding tick, and the same tick without its causes."""
+"""Illustrate an explanation with the ring at the deciding tick, with and without the causes."""
 
 from base64 import b64encode
 from contextlib import closing
@@ -23,9 +23,11 @@ class _Moment(NamedTuple):
 
 
 def figures_html(explanation: Explanation, inputs: RunInputs) -> str:
-    """Return the pictures of an explanation of the run `inputs`, side by side.
+    """Return HTML with up to two ring pictures that illustrate `explanation`.
 
-    They are images, since Jupyter removes SVG elements from the notebooks of other people.
+    The first shows what happened in the run `inputs`. The second shows the same tick without the
+    root causes. Returns "" if the explanation has no tick. The pictures are `<img>` elements,
+    because Jupyter removes inline SVG from untrusted notebooks.
     """
     if explanation.tick is None:
         return ""
@@ -35,7 +37,8 @@ def figures_html(explanation: Explanation, inputs: RunInputs) -> str:
     if conf := conf_without(inputs, explanation.without):
         scenario = parse_scenario(conf, inputs.name, rules=inputs.scenario.rules)
         other, others = _play(RunInputs.of(scenario), snapshot.tick)
-        # Its number differs if the cause is another operation.
+        # Match the operation by start and request, because removing another operation changes its
+        # number.
         twins = (
             one
             for one in others.values()
@@ -46,7 +49,10 @@ def figures_html(explanation: Explanation, inputs: RunInputs) -> str:
 
 
 def _play(inputs: RunInputs, ticks: int, transaction: int = 0) -> _Moment:
-    """Return the run after `ticks` ticks, or later if that operation has not ended by then."""
+    """Run `ticks` ticks, and return the snapshot and the operations at that point.
+
+    If operation number `transaction` is still pending then, the run continues until it ends.
+    """
     tracker = OperationTracker()
     engine = RunEngine(inputs, "", also=[tracker])
     with closing(cluster := engine.cluster):

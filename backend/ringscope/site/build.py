@@ -1,4 +1,4 @@
-"""Writes the static site from a checkout: `make site`, which adds the manual."""
+"""Build the static site from a source checkout. `make site` runs this and adds the manual."""
 
 import gzip
 import shutil
@@ -21,21 +21,25 @@ from ringscope.testcases import TESTCASES_DIR, shipped
 
 _PACKAGE = Path(__file__).parents[1]
 _FRONTEND = _PACKAGE.parents[1] / "frontend"
-#: Copied from this environment, so they have the versions of the server.  The site runs the
-#: server's commands, so a new dependency of these belongs in this file, too.
+#: Pure Python packages that are copied from this environment, so that the site has the same
+#: versions as the server. If the server's commands get a new dependency, add it in this file too.
 _PURE_PACKAGES = (
     "blinker", "click", "cloudpickle", "flask", "itsdangerous", "jinja2", "markupsafe", "werkzeug",
 )  # fmt: skip
 _PLATFORM = ("--python-version=3.14", "--platform=pyemscripten_2026_0_wasm32")
 _UNUSED_OF_NUMPY = {"tests", "testing", "f2py", "fft", "random", "include", "_pyinstaller"}
-#: Folders with a copy of the page, so that links have the same form as those of a server.
+#: Folders that get a copy of index.html, so that links look the same as on a server.
 _LINK_FOLDERS = ("play", "learn")
 
 _json = msgspec.json.encode
 
 
 def build_site(site: Path, demos: Iterable[str]) -> None:
-    """Write the site to the new folder `site`; the stories of `demos` need no engine."""
+    """Build the static site in the folder `site`, which must not exist yet.
+
+    The scenarios named in `demos` are precomputed unless they are too large, so the page can show
+    them before Python has loaded.
+    """
     site.mkdir(parents=True)
     _run("npx", "vite", "build", "--mode=site", "--logLevel=warn", f"--outDir={site.absolute()}")
     with TemporaryDirectory() as work, prepared.empty_server(Path(work, "server")) as app:
@@ -50,7 +54,8 @@ def build_site(site: Path, demos: Iterable[str]) -> None:
             },
         }
     page = (site / "index.html").read_text("utf-8").replace("MANIFEST", _json(manifest).decode())
-    # A browser seeks the icon anew whenever the page changes its address, relative to the new one.
+    # Inline the icon, because browsers resolve its relative URL again whenever the page's URL
+    # changes.
     icon = quote((site / "favicon.svg").read_text("utf-8").strip())
     page = page.replace("./favicon.svg", f"data:image/svg+xml,{icon}")
     (site / "index.html").write_text(page, "utf-8")
@@ -58,17 +63,20 @@ def build_site(site: Path, demos: Iterable[str]) -> None:
         (site / folder).mkdir()
         (site / folder / "index.html").write_text(page.replace('"./', '"../'), "utf-8")
     _write_service_worker(site, page)
-    (site / ".nojekyll").touch()  # else GitHub Pages leaves out files that begin with _
+    (site / ".nojekyll").touch()  # Without this file, GitHub Pages omits files that begin with "_".
 
 
 def _add(site: Path, name: str, content: bytes) -> dict[str, object]:
-    """Add a compressed file.  Its name does not say so, or some hosts would unpack it."""
+    """Write `content` as a gzipped asset, and return its path and size for the manifest.
+
+    The file name does not end in ".gz", because some web hosts would then decompress it.
+    """
     path = f"assets/{name.replace('.', '-')}-{sha256(content).hexdigest()[:10]}.bin"
     return {"path": path, "size": (site / path).write_bytes(gzip.compress(content, 6, mtime=0))}
 
 
 def _engine(work: Path) -> Iterator[tuple[str, bytes]]:
-    """Yield the files that the worker needs."""
+    """Yield the name and content of each file that the web worker needs to run Python."""
     _collect_packages(work / "packages")
     _run("node", "pack-engine.js", str(work))
     for name in ("packages.zip", "python_stdlib.zip"):
@@ -105,7 +113,10 @@ def _is_used(name: str) -> bool:
 
 
 def _write_service_worker(site: Path, page: str) -> None:
-    """The page names all other files by their hashes, so it stands for the version."""
+    """Write the service worker, with the site's version and the list of files to cache.
+
+    The version is the hash of `page`, because the page refers to all other files by their hashes.
+    """
     paths = sorted(one.relative_to(site).as_posix() for one in site.rglob("*") if one.is_file())
     files = [path.removesuffix("index.html") or "./" for path in paths if "/demo-" not in path]
     constants = _json({"VERSION": sha256(page.encode()).hexdigest()[:10], "FILES": files}).decode()

@@ -1,4 +1,7 @@
-"""Demos: finished runs of shipped scenarios, with the same id at the build and in each browser."""
+"""Demos are finished runs of shipped scenarios, which the static site shows at once.
+
+A demo has a fixed id, so data precomputed at build time matches the run in every browser.
+"""
 
 from msgspec.structs import replace
 
@@ -8,10 +11,10 @@ from ringscope.server.storage.stored_run import new_run
 
 
 def start_demo(server: Services, name: str) -> Session:
-    """Return the demo of a scenario, started unless it is stored."""
+    """Return the demo run of the scenario `name`, creating it if it is missing or outdated."""
     run, inputs = f"demo-{name}", server.library.run_inputs(server.library.find(name).text, name)
     if stored := server.storage.run(run):
         if stored.inputs == inputs:
             return server.runs.find(run)
-        server.runs.delete(run)  # of an earlier release
+        server.runs.delete(run)  # This run was stored by an earlier release.
     return server.runs.start(replace(new_run(inputs, inputs.ticks, speed=20.0), id=run))

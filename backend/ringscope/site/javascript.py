@@ -1,7 +1,8 @@
-"""Translates the kernels to JavaScript, which browsers compile as numba does elsewhere.
+"""Translate the kernels to JavaScript, because numba is not available in a browser.
 
-Kernels are a small language: integers, tuples and arrays.  `frontend/src/site/kernelRuntime.ts`
-has its arrays and exact arithmetic.  Whatever is not known here ends the build.
+Kernels are the engine's inner loops. They use a small subset of Python, with integers, tuples and
+arrays. `frontend/src/site/kernelRuntime.ts` provides the arrays and exact integer arithmetic. Any
+construct that this module does not support raises `TranslationError` and fails the build.
 """
 
 import ast
@@ -27,7 +28,7 @@ _SIGNS = {
     ast.Add: "+", ast.Sub: "-", ast.USub: "-", ast.Not: "!", ast.And: "&&", ast.Or: "||",
     ast.Eq: "==", ast.NotEq: "!=", ast.Lt: "<", ast.LtE: "<=", ast.Gt: ">", ast.GtE: ">=",
 }  # fmt: skip
-#: The others are functions of the runtime.
+#: Operators that behave differently in JavaScript, with the runtime function that implements each.
 _OPERATORS = {
     ast.Mult: "multiply", ast.FloorDiv: "divide", ast.Mod: "modulo", ast.LShift: "shiftLeft",
     ast.RShift: "shiftRight", ast.BitAnd: "and", ast.BitOr: "or", ast.BitXor: "xor",
@@ -44,11 +45,11 @@ _FUNCTIONS: dict[object, str] = {
 
 
 class TranslationError(Exception):
-    """A kernel uses more of Python than can be translated."""
+    """A kernel uses a Python feature that cannot be translated to JavaScript."""
 
 
 def all_kernels() -> Iterator[Any]:
-    """Yield the kernels that runs use."""
+    """Yield every `@kernel` function outside the benchmarks, and each protocol's tick loop."""
     package = Path(__file__).parents[1]
     for path in sorted(package.rglob("*.py")):
         source, parts = path.read_text("utf-8"), path.relative_to(package).with_suffix("").parts
@@ -61,9 +62,11 @@ def all_kernels() -> Iterator[Any]:
 
 
 def translate(kernels: Iterable[Any]) -> str:
-    """Return a module whose function takes the runtime, and returns kernels by their full names.
+    """Translate `kernels` and return the source of a JavaScript module.
 
-    It returns only those that take arrays: for the others, a call would cost more than it saves.
+    The module exports a function that takes the runtime and returns the kernels, keyed by qualified
+    name. Kernels that take only integers are left out of that result, because calling them from
+    Python would cost more time than it saves.
     """
     functions = [getattr(one, "py_func", one) for one in kernels]
     names = {one: f"{one.__name__}{number}" for number, one in enumerate(functions)}
@@ -78,7 +81,7 @@ def translate(kernels: Iterable[Any]) -> str:
 
 
 class _Translator:
-    """Of one kernel.  Its variables begin with $, so none is a word of JavaScript."""
+    """Translates one kernel. Variables get the prefix "$" to avoid JavaScript's reserved words."""
 
     def __init__(self, function: Any, names: dict[Any, str]) -> None:
         self._function, self._names = function, names
@@ -164,7 +167,8 @@ class _Translator:
                 return f"{value(array)}.{method}({value(index)})"
             case ast.Call(ast.Attribute(array, "copy" | "sum" as method), [], []):
                 return f"{value(array)}.{method}()"
-            case ast.Call(function, arguments, [] | [ast.keyword("kind")]):  # all sorts are stable
+            # The `kind` argument can be dropped, because the runtime's sorts are always stable.
+            case ast.Call(function, arguments, [] | [ast.keyword("kind")]):
                 return f"({value(function)}({self._values(arguments)}))"
             case ast.IfExp(test, one, other):
                 return f"({value(test)} ? {value(one)} : {value(other)})"
@@ -177,7 +181,8 @@ class _Translator:
             case ast.BinOp(ast.BinOp(a, ast.Mult(), b), ast.BitAnd(), mask) if value(mask) == str(
                 WORD
             ):
-                return f"(Math.imul({value(a)}, {value(b)}) >>> 0)"  # spares hashes the BigInt
+                # A 32-bit multiplication lets hash functions avoid the slow BigInt.
+                return f"(Math.imul({value(a)}, {value(b)}) >>> 0)"
             case ast.BinOp(left, binary, right) if type(binary) in _OPERATORS:
                 return f"rt.{_OPERATORS[type(binary)]}({value(left)}, {value(right)})"
             case ast.BinOp(a, op, b) | ast.Compare(a, [op], [b]) if type(op) in _SIGNS:

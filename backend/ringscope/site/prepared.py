@@ -1,4 +1,7 @@
-"""Answers that the page shows while its engine is loading.  A server gives them at the build."""
+"""Precompute the API responses that the static site shows while Python is still loading.
+
+At build time, a temporary server produces these responses.
+"""
 
 import re
 from collections.abc import Iterator
@@ -15,37 +18,40 @@ from ringscope.site.demos import start_demo
 from ringscope.testcases import NODES_DIR
 
 _LISTS = ("scenarios", "runs", "lessons", "exercises", "faults", "words")
-#: The paragraph of a skeleton about a command that visitors do not have.
+#: Matches a skeleton's paragraph about `ringscope serve`, which the site's visitors cannot run.
 _HOW_TO_SERVE = re.compile(r'\n\n`ringscope serve .*?(?=\n\n|""")', re.DOTALL)
 
 
 @contextmanager
 def empty_server(folder: Path) -> Iterator[Flask]:
-    """Return a context with a server that nobody has used."""
+    """Provide a new server application with its data in `folder`, and close it afterwards."""
     app = create_app(Config(folder))
     with closing(app.extensions["ringscope"]):
         yield app
 
 
 def lists(app: Flask) -> dict[str, str]:
-    """Return the answers that the start page needs, by path."""
+    """Return the API responses that the start page needs, keyed by URL path."""
     return _answers(app, *(f"/api/{name}" for name in _LISTS))
 
 
 def node_sources() -> dict[str, dict[str, str]]:
-    """Return what a node can begin with, by name."""
+    """Return the source code of the node "skeletons" and "examples", each keyed by node name."""
     return {
         kind: {
             path.stem: _HOW_TO_SERVE.sub("", path.read_text("utf-8"))
             for path in sorted(folder.glob("*.py"))
-            if "@" not in path.stem  # an earlier version, kept for old links
+            if "@" not in path.stem  # Skip earlier versions, which are kept for old links.
         }
         for kind, folder in (("skeletons", NODES_DIR / "skeletons"), ("examples", NODES_DIR))
     }
 
 
 def demo(app: Flask, name: str) -> dict[str, object] | None:
-    """Return all that the page asks for while it plays a scenario; None if that is too much."""
+    """Precompute all data that the page requests while it plays the shipped scenario `name`.
+
+    Returns None if the run is too large for that.
+    """
     session = start_demo(app.extensions["ringscope"], name)
     inputs = session.inputs
     if inputs.peers**2 * inputs.ticks > MAX_CELLS:

@@ -1,4 +1,4 @@
-"""Starts a server and stops it: `ringscope serve`."""
+"""Start and stop the server for `ringscope serve`."""
 
 import errno
 import signal
@@ -23,9 +23,10 @@ if TYPE_CHECKING:
     from ringscope.server.services import Services
     from ringscope.server.web.eventlet_server import EventletServer
 
-#: On a Mac the AirPlay receiver holds the first.
+#: The ports to try if none is given. On a Mac, the AirPlay receiver uses port 5000.
 USUAL_PORTS = range(5000, 5020)
-#: Windows denies the ports that Hyper-V has reserved, and those that another program holds alone.
+#: Errors that mean that a port is not available. Windows reports EACCES for ports that Hyper-V has
+#: reserved, or that another program has bound exclusively.
 _TAKEN = errno.EADDRINUSE, errno.EACCES
 
 
@@ -50,23 +51,33 @@ def serve(
     trusted_proxies: Sequence[str] = (),
     membership: str | None = None,
 ) -> None:
-    """Serve until Ctrl-C; exits with code 2 and a sentence if the server cannot be started.
+    """Run the server until Ctrl-C or SIGTERM.
 
-    port: 0 for any free one. None: 5000; a server for one person takes the next that is free.
-    token: required by requests that change something; needed if other machines can reach `host`.
-    guests: whether clients without the token may create runs and gradings of their own.
-    grade_programs: whether uploaded programs are built and run; guest_programs: those of guests.
-    secrets: files that these programs must not see, such as the token's.
-    public_url: public URL when behind a proxy, else None.
-    trusted_proxies: addresses or networks whose X-Forwarded-For is believed, beside this machine.
-    embed_from: origins that may show the page in a frame; "*" for any.
-    instance: folder for the server's data; None: `instance` in the current folder.
-    play: a shipped scenario to start, unless an untouched run of it can be resumed.
-    files, node_folders, membership: see `FileOffer`. The first scenario among the files is played,
-    else the first node.
-    exit_with_parent: stop when the socket to the parent process closes, which on POSIX is standard
-    input; see `system.processes.start_connected`.
-    log_level: `info` to log each request, too.
+    If the server cannot start, this prints the reason and exits with code 2.
+
+    Args:
+        port: The port to listen on, or 0 for any free port. None means 5000. In that case, a server
+            without `token` and `public_url` tries the following ports if 5000 is in use.
+        token: The secret that allows a client to change anything. It is required if other machines
+            can reach `host`.
+        guests: Whether clients without the token may create their own runs and gradings.
+        grade_programs: Whether uploaded programs are built and run.
+        public_url: The URL of the server behind a reverse proxy, or None without a proxy.
+        embed_from: The origins that may show the dashboard in an iframe. "*" allows all.
+        instance: The folder for the server's data. None means `./instance`.
+        play: The name of a shipped scenario to start. If an unmodified, paused run of that scenario
+            exists, it is resumed instead.
+        files: Node and scenario files to serve. The first scenario is started, or the first node if
+            there is no scenario.
+        node_folders: Folders with more nodes to offer.
+        exit_with_parent: Whether to stop when the socket to the parent process closes. On POSIX
+            that socket is standard input. See `system.processes.start_connected`.
+        log_level: With "info", every request is logged.
+        guest_programs: Whether the programs that guests upload are built and run too.
+        secrets: Files that uploaded programs must not be able to read, such as the token file.
+        trusted_proxies: Addresses or networks of reverse proxies whose X-Forwarded-For header is
+            trusted. A proxy on this machine is always trusted.
+        membership: A built-in membership protocol to use for `files` instead of their own.
     """
     if (grade_programs or guest_programs) and (refusal := missing_posix("grading programs")):
         _exit(refusal)
@@ -90,9 +101,9 @@ def serve(
         proxies = tuple(str(ip_network(proxy, strict=False)) for proxy in trusted_proxies)
     except ValueError as error:
         _exit(str(error))
-    server = EventletServer()  # before the imports below
+    server = EventletServer()  # This patches Python, so it must come before the imports below.
     is_shared = bool(token or public)
-    # Others, and a proxy, look for a shared server at one port.
+    # Other users and proxies expect a shared server at a fixed port, so we try no other port.
     usual = USUAL_PORTS[:1] if is_shared else USUAL_PORTS
     port = _listen(server, host, usual if port is None else [port])
     from ringscope.kernel import uncompiled_notice
@@ -114,7 +125,8 @@ def serve(
         files=tuple(files), node_folders=tuple(node_folders), guests=guests,
         limits=limits, secrets=tuple(secrets), proxies=proxies, membership=membership,
     )  # fmt: skip
-    # What nodes print goes to the log: programs read the address here, and then nothing more.
+    # Keep the output of nodes off stdout. A parent process reads the URL from there and then stops
+    # reading.
     say = partial(print, file=sys.stdout, flush=True)
     node_output = redirect_stdout(sys.stderr if log_format == "text" else None)
     try:
@@ -167,7 +179,7 @@ def _exit(reason: str) -> NoReturn:
 
 
 def _listen(server: "EventletServer", host: str, ports: Sequence[int]) -> int:
-    """Listen on the first of `ports` that is free, and return it."""
+    """Listen on the first free port of `ports` and return it. Exit if that fails."""
     for port in ports:
         try:
             found = server.listen(host, port)
@@ -197,7 +209,10 @@ def _local_url(host: str, port: int) -> str:
 
 
 def _warm_up() -> None:
-    """Compile what is missing here, where its progress shows, and not at a user's first fault."""
+    """Compile any missing kernels at startup, where the user can see the progress.
+
+    Otherwise the first fault that a user injects would have to wait for the compiler.
+    """
     from ringscope.kernel.ahead import fill_cache, not_built
     from ringscope.precompile import usual_calls
 
@@ -205,12 +220,13 @@ def _warm_up() -> None:
 
 
 def _play(server: "Services", name: str) -> str:
-    """Resume a run of the scenario `name`, or start one; return the path that plays it."""
+    """Resume or start a run of the shipped scenario `name`, and return the run's URL path."""
     from ringscope.server.storage.stored_run import new_run
 
     inputs = server.library.run_inputs(server.library.shipped_text(name), name)
     for run in server.storage.runs():
-        # Equal inputs: after earlier clicks, or with another seed, it would not be the tutorial's.
+        # The inputs must be equal. With injected actions or another seed, the run would not match
+        # the tutorial.
         if run.inputs == inputs and not (run.parent or run.owner) and run.state == "paused":
             server.runs.resume(server.runs.find(run.id))
             return f"/runs/{run.id}?play"
@@ -218,7 +234,10 @@ def _play(server: "Services", name: str) -> str:
 
 
 def _play_file(server: "Services", files: Sequence[Path]) -> str:
-    """Start a run of the first scenario, else of the first node; return the path of its page."""
+    """Start a run of the first scenario in `files`, and return the run's URL path.
+
+    If there is no scenario, the first node is run. Exits if one of the files has an error.
+    """
     from ringscope.server.problems import ProblemError
     from ringscope.server.storage.stored_run import new_run
 
@@ -234,10 +253,10 @@ def _play_file(server: "Services", files: Sequence[Path]) -> str:
 
 
 def _wait_for_signal() -> None:
-    """Return after Ctrl-C or SIGTERM; the second one kills the process.
+    """Block until Ctrl-C or SIGTERM. Sending the same signal again kills the process.
 
-    No handler raises an exception: it could interrupt a tick and break a run. Instead Python writes
-    a byte to `write_end` when a signal arrives.
+    The signal handlers raise no exception, because that could interrupt a tick and corrupt a run.
+    Instead, Python writes a byte to a socket when a signal arrives, and we wait for that byte.
     """
     read_end, write_end = socket.socketpair()
     write_end.setblocking(False)

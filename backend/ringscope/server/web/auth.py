@@ -1,15 +1,17 @@
-"""Authentication: checks every request before the application sees it.
+"""WSGI middleware that checks every request before the application sees it.
 
-It keeps out three attacks. The page of another site must not control this server (checked by
-Origin). A host name that an attacker controls must not lead to it (Host, against DNS rebinding).
-And where other machines can reach the server, changes need its token or the key of a guest; what
-a guest may change is up to each command.
+It makes three checks:
 
-A server behind a proxy has a public URL, perhaps with a path; the application sees its requests as
-if they had been sent there directly.
+1. The Origin header, so that a page of another site cannot control this server.
+2. The Host header, so that an attacker's host name cannot lead to this server (DNS rebinding).
+3. The token, if the server has one. A request that changes something needs the token or a guest
+   key, which is a secret that the client chooses. Each command decides what a guest may change.
 
-`ringscope.server.web.app` imports this module before eventlet patches Python, so it imports nothing
-of Ringscope but `proxies`.
+Behind a reverse proxy, the server has a public URL, which may include a path. The middleware
+removes that path, so the application can handle proxied and direct requests alike.
+
+`ringscope.server.web.app` imports this module before eventlet patches Python. For that reason, it
+must import no Ringscope module except `proxies`.
 """
 
 import hashlib
@@ -35,26 +37,29 @@ Environ = dict[str, Any]
 StartResponse = Callable[..., Any]
 Wsgi = Callable[[Environ, StartResponse], Iterable[bytes]]
 
-#: Key in the environment of a request for a function: whether its client is still connected.
+#: The WSGI environ key of a function that returns whether the client is still connected.
 IS_CONNECTED = "ringscope.is_connected"
-#: Key in the environment of a request: whether it may change everything.
+#: The WSGI environ key of a flag that is true if the request may change everything.
 IS_TRUSTED = "ringscope.is_trusted"
-#: Shorter keys of guests could be guessed, and count as none.
+#: Shorter guest keys are ignored, because they could be guessed.
 _MIN_KEY_LENGTH = 16
 _SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
 #: For this many seconds after a wrong token, each token from the same address waits
 #: `_DELAY_SECONDS` before it is checked.
 _SUSPICION_SECONDS = 10.0
 _DELAY_SECONDS = 1.0
-#: Addresses that sent a wrong token and are remembered.
+#: The maximum number of addresses that are remembered for having sent a wrong token.
 _MAX_SUSPECTS = 1000
-#: Unknown addresses that the log names, each once.
+#: The maximum number of different URLs for which the log suggests `--public-url`.
 _MAX_ADVISED = 20
 
 
 @cache
 def machine_names() -> set[str]:
-    """Return the names of this machine; cached, since the look-up blocks all other requests."""
+    """Return the host name and the fully qualified domain name of this machine, in lower case.
+
+    The result is cached, because the lookup blocks all other requests.
+    """
     return {socket.gethostname().lower(), socket.getfqdn().lower()}
 
 
@@ -74,7 +79,10 @@ def is_valid_token(token: str) -> bool:
 
 
 def address_of(environ: Environ) -> str:
-    """Return the address that a request comes from, also through a proxy on this machine."""
+    """Return the IP address of the client that sent a request.
+
+    If the request comes from a proxy on this machine, the address is taken from X-Forwarded-For.
+    """
     address = str(environ.get("REMOTE_ADDR", ""))
     if is_loopback(address) and (proxied := environ.get("HTTP_X_FORWARDED_FOR")):
         return str(proxied).rpartition(",")[2].strip()
@@ -82,31 +90,39 @@ def address_of(environ: Environ) -> str:
 
 
 def key_digest(key: object) -> str:
-    """Return what is stored in place of the key of a guest; empty if `key` is none."""
+    """Return a hash of a guest's secret key, which the server stores instead of the key.
+
+    Returns "" if `key` is not a string or is too short.
+    """
     if not isinstance(key, str) or len(key) < _MIN_KEY_LENGTH:
         return ""
     return hashlib.sha256(key.encode(errors="replace")).hexdigest()[:32]
 
 
 def key_of(environ: Environ) -> str:
-    """Return the digest of the guest key of a request; empty if it has none."""
+    """Return the hash of the key in the Ringscope-Guest header, or "" if there is no valid key."""
     return key_digest(environ.get("HTTP_RINGSCOPE_GUEST"))
 
 
 class Site(NamedTuple):
-    """The address of a site: its `origin`, as browsers send it, and its `path`, often empty."""
+    """The URL of a website, split into origin and path.
+
+    Attributes:
+        origin: The scheme, host and port, as in a browser's Origin header.
+        path: The path prefix, such as "/ringscope", or "" if the site is at the root.
+    """
 
     origin: str
     path: str = ""
 
     @property
     def host(self) -> str:
-        """Host name and port."""
+        """The host name, including the port if the origin has one."""
         return self.origin.partition("://")[2]
 
 
 def parse_site(url: str) -> Site:
-    """Return the site at `url`; raises ValueError, with a sentence, if it is not a web address."""
+    """Split `url` into origin and path. Raises `ValueError` if it is not an HTTP(S) URL."""
     found = re.fullmatch(
         r"(https?://(?:[\w.-]+|\[[\da-f:.]+\])(?::\d+)?)((?:/[\w.~@%-]+)*)/?", url.lower()
     )
@@ -114,20 +130,21 @@ def parse_site(url: str) -> Site:
         raise ValueError(f"{url} is no address such as https://host or https://host/path")
     scheme, _, host = found[1].partition("://")
     default_port = ":443" if scheme == "https" else ":80"
-    path = url[found.start(2) : found.end(2)]  # unlike the host, it keeps its case
+    path = url[found.start(2) : found.end(2)]  # Unlike the host, the path keeps its case.
     return Site(f"{scheme}://{host.removesuffix(default_port)}", path)
 
 
 @dataclass(frozen=True, slots=True)
 class AuthMiddleware:
-    """WSGI middleware: checks Host, Origin and token before a request reaches the application.
+    """WSGI middleware that checks the Host, the Origin and the token of each request.
 
-    host: address the server listens on.
-    token: required by requests that change something; None: not required.
-    public: public URL when behind a proxy, else None.
-    embedders: origins that may show the page in a frame; "*" for any.
-    sleep: delays an address that sent a wrong token; must yield to other requests.
-    guests: whether clients without the token may create runs and gradings of their own.
+    Attributes:
+        host: The address that the server listens on.
+        token: The secret that allows a client to change anything. If None, every client may.
+        public: The URL of the server behind a reverse proxy, or None without a proxy.
+        embedders: The origins that may show the dashboard in an iframe. "*" allows all.
+        sleep: Used to delay an address that sent a wrong token. It must let other requests run.
+        guests: Whether clients without the token may create their own runs and gradings.
     """
 
     host: str = "127.0.0.1"
@@ -137,7 +154,8 @@ class AuthMiddleware:
     now: Callable[[], float] = time.monotonic
     sleep: Callable[[float], object] = time.sleep
     guests: bool = True
-    _suspects: OrderedDict[str, float] = field(default_factory=OrderedDict)  # until when
+    # For each address that sent a wrong token, the time until which its tokens are delayed.
+    _suspects: OrderedDict[str, float] = field(default_factory=OrderedDict)
     _advised: set[str] = field(default_factory=set)
 
     def is_allowed_host(self, host: str) -> bool:
@@ -148,7 +166,7 @@ class AuthMiddleware:
             return False
         try:
             ipaddress.ip_address(name)
-            return True  # an address cannot be rebound, only names can
+            return True  # DNS rebinding needs a name, so an IP address is safe.
         except ValueError:
             own_names = {"localhost", self.host.lower()}
             if self.public:
@@ -158,9 +176,9 @@ class AuthMiddleware:
             return name in own_names
 
     def is_cross_origin(self, environ: Environ) -> bool:
-        """Return whether the page of another site sent the request."""
+        """Return whether the request was sent by a page of another site."""
         origin = environ.get("HTTP_ORIGIN")
-        # The proxies of some editors put the server's local address in place of the origin.
+        # The proxies of some editors replace the origin with the server's local address.
         port = environ.get("SERVER_PORT")
         is_replaced = self.public and re.fullmatch(
             rf"https?://(localhost|127\.0\.0\.1):{port}", origin or ""
@@ -171,10 +189,11 @@ class AuthMiddleware:
         return environ.get("HTTP_SEC_FETCH_SITE") in ("cross-site", "same-site")
 
     def is_authorized(self, token: str | None, address: str = "") -> bool:
-        """Return whether a client with `token` may change something.
+        """Return whether `token` is the server's token, or the server needs no token.
 
-        After a wrong token, the next ones from `address` are delayed, right or wrong. If only wrong
-        ones were, a guesser could give up on a token as soon as the answer is late.
+        After a wrong token, further tokens from `address` are checked with a delay for a while.
+        Correct tokens are delayed too. Otherwise an attacker could tell from the delay that a guess
+        is wrong, without waiting for the response.
         """
         if self.token is None or token is None:
             return self.token is None
@@ -190,7 +209,10 @@ class AuthMiddleware:
         return False
 
     def reject_reason(self, environ: Environ) -> tuple[int, str] | None:
-        """Return status and reason if the request is rejected, else None; sets `IS_TRUSTED`."""
+        """Return the HTTP status and the reason for rejecting a request, or None to accept it.
+
+        For an accepted request, this also sets `environ[IS_TRUSTED]`.
+        """
         if not self.is_allowed_host(environ.get("HTTP_HOST", "")):
             return 421, "This server does not go by that Host name."
         if environ.get("HTTP_TRANSFER_ENCODING", "chunked").lower() != "chunked":
@@ -211,7 +233,7 @@ class AuthMiddleware:
         return None
 
     def wrap(self, app: Wsgi) -> Wsgi:
-        """Return `app` behind this middleware."""
+        """Return a WSGI application that passes only accepted requests on to `app`."""
 
         def guarded(environ: Environ, start_response: StartResponse) -> Iterable[bytes]:
             if self.public:
@@ -225,7 +247,11 @@ class AuthMiddleware:
     def _refuse(
         self, status: int, reason: str, environ: Environ, start_response: StartResponse
     ) -> list[bytes]:
-        """Answer with the `reason`; if a proxy may be to blame, with the cure, also in the log."""
+        """Send an error response with `status` and `reason`.
+
+        If an unknown reverse proxy may be the cause, the response suggests a `--public-url`. That
+        suggestion is also logged, once per URL.
+        """
         headers = [("WWW-Authenticate", "Bearer")] if status == 401 else []
         is_foreign = environ.get("HTTP_SEC_FETCH_SITE") == "cross-site" and status == 403
         if status in (403, 421) and not is_foreign and (site := _apparent_site(environ)):
@@ -258,10 +284,10 @@ def _apparent_site(environ: Environ) -> Site | None:
 
 
 def _mount(environ: Environ, path: str) -> None:
-    """Tell the application the path it is at, whether or not the proxy passes it on."""
+    """Set SCRIPT_NAME to `path`, and remove that prefix from PATH_INFO if it is still there."""
     environ["SCRIPT_NAME"] = path
     requested = environ.get("PATH_INFO", "")
-    prefix = unquote(path, "latin-1")  # as WSGI decodes it
+    prefix = unquote(path, "latin-1")  # WSGI decodes paths as Latin-1.
     if requested == prefix or requested.startswith(f"{prefix}/"):
         environ["PATH_INFO"] = requested.removeprefix(prefix) or "/"
 

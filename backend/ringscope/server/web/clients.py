@@ -1,8 +1,10 @@
-"""Limits per client, so that none keeps the others waiting.
+"""Per-client limits, so that one client cannot keep the others waiting.
 
-A client that sends requests too fast gets slower answers. One that sends more commands before it
-has answers gets an error. Without room for another connection, the address with the most of them
-loses one. A client is an IP address or a socket of Socket.IO; several sockets may share an address.
+- A client that sends requests too fast gets delayed responses.
+- A client with too many unanswered commands gets an error.
+- When the server is at its connection limit, it closes an old connection for each new one.
+
+A client is an IP address or a Socket.IO session. Several sessions may share an address.
 """
 
 from collections import Counter, defaultdict
@@ -20,31 +22,32 @@ C = TypeVar("C", bound=Hashable)
 
 #: Seconds without a request after which an address is forgotten.
 _FORGET_SECONDS = 60.0
-#: Bytes of a body that count as one request, and the most bytes that count.
+#: A body counts as one more request per `_BYTES_PER_REQUEST` bytes, up to `_MAX_COUNTED_BYTES`.
 _BYTES_PER_REQUEST, _MAX_COUNTED_BYTES = 1000, 100_000
 
 
 class RateLimiter:
-    """Limits requests per second, and commands without an answer, of each client."""
+    """Limits each client's requests per second and its number of unanswered commands."""
 
     def __init__(self, limits: ServerLimits, runtime: Runtime) -> None:
         self._limits, self._runtime = limits, runtime
-        #: When the next request of an address would be due if they were spread evenly.
+        #: For each address, the time that its requests have used up if they are spaced evenly at
+        #: the allowed rate. A request waits if this time is in the future.
         self._due: dict[str, float] = {}
         self._turns: defaultdict[str, Lock] = defaultdict(Lock)  # by address
-        self._waiting: Counter[str] = Counter()  # commands without an answer, by client
-        self.refused: Counter[str] = Counter()  # commands over sockets, by status
+        self._waiting: Counter[str] = Counter()  # Unanswered commands, by client.
+        self.refused: Counter[str] = Counter()  # Refused Socket.IO commands, by HTTP status.
 
     @property
     def waiting(self) -> int:
-        """The number of commands without an answer."""
+        """The number of unanswered commands of all clients together."""
         return self._waiting.total()
 
     @contextmanager
     def pending_command(self, client: str) -> Iterator[None]:
-        """Count a command of `client` while the block runs.
+        """Count one more unanswered command for `client` while the `with` block runs.
 
-        Raises `ProblemError` if too many of its commands have no answer.
+        Raises `ProblemError` if the client already has too many unanswered commands.
         """
         if self._waiting[client] >= self._limits.waiting:
             raise too_many(f"{self._limits.waiting} of your commands have no answer yet; wait")
@@ -53,13 +56,13 @@ class RateLimiter:
             yield
         finally:
             self._waiting[client] -= 1
-            self._waiting += Counter()  # removes clients with 0
+            self._waiting += Counter()  # This removes the clients whose count is 0.
 
     def throttle(self, app: Wsgi) -> Wsgi:
-        """Return `app` with a limit on the requests per second from one address.
+        """Wrap `app` so that the requests per second from each address are limited.
 
-        Requests beyond it wait; a long body counts as many requests. Of those that wait, one per
-        address continues between two looks at the sockets, so that other clients get their turn.
+        Requests above the limit are delayed, and a large body counts as several requests. Only one
+        request per address proceeds in each round of the event loop, so other clients get a turn.
         """
 
         def throttled(environ: Environ, start_response: StartResponse) -> Iterable[bytes]:
@@ -76,7 +79,7 @@ class RateLimiter:
         return throttled
 
     def cleanup(self) -> None:
-        """Forget the addresses without recent requests."""
+        """Drop the state of addresses that have sent no request recently."""
         now = self._runtime.now()
         self._due = {
             client: due for client, due in self._due.items() if due > now - _FORGET_SECONDS
@@ -86,7 +89,7 @@ class RateLimiter:
 
 
 def _weight(environ: Environ) -> float:
-    """Return how many requests the body of this one counts as, since reading it takes time."""
+    """Return how many extra requests the body counts as, because reading a body takes time."""
     if "HTTP_TRANSFER_ENCODING" in environ:
         return _MAX_COUNTED_BYTES / _BYTES_PER_REQUEST
     length = environ.get("CONTENT_LENGTH", "")
@@ -96,21 +99,21 @@ def _weight(environ: Environ) -> float:
 
 
 class ConnectionLimiter(Generic[C]):
-    """Keeps at most `max_connections` connections open; `close` ends one."""
+    """Keeps at most `max_connections` connections open, by calling `close` on old connections."""
 
     def __init__(self, max_connections: int, close: Callable[[C], object]) -> None:
         self._max_connections, self._close = max_connections, close
         self._address: dict[C, str] = {}
-        self._count: Counter[str] = Counter()  # of connections, by address
-        # By address; the connection that was used last comes last.
+        self._count: Counter[str] = Counter()  # Open connections, by address.
+        # The connections of each address, with the most recently used one last.
         self._idle: dict[str, dict[C, None]] = {}
         self._busy: dict[str, dict[C, None]] = {}
 
     def opened(self, connection: C, address: str) -> None:
-        """Add a connection; without room for it, close another one.
+        """Register a new connection. If the limit is reached, close another connection first.
 
-        That is an idle one if there is any, of the address with the most connections; and of these
-        the least recently used.
+        Idle connections are closed before busy ones. Among the candidates, we choose the address
+        with the most connections, and close its least recently used connection.
         """
         if len(self._address) >= self._max_connections:
             candidates = self._idle or self._busy
@@ -122,19 +125,19 @@ class ConnectionLimiter(Generic[C]):
         self._idle.setdefault(address, {})[connection] = None
 
     def mark_busy(self, connection: C) -> None:
-        """Note that a request on this connection has begun."""
+        """Record that a request has started on `connection`."""
         self._move(connection, self._idle, self._busy)
 
     def mark_idle(self, connection: C) -> None:
-        """Note that the request has been answered."""
+        """Record that the request on `connection` has been answered."""
         self._move(connection, self._busy, self._idle)
 
     def closed(self, connection: C) -> None:
-        """Remove a connection."""
+        """Stop tracking a connection that has been closed."""
         self._move(connection, self._idle, None)
         self._move(connection, self._busy, None)
         if address := self._address.pop(connection, None):
-            self._count -= Counter([address])  # removes addresses with 0
+            self._count -= Counter([address])  # This also removes the address if its count is 0.
 
     def _move(
         self,

@@ -1,4 +1,4 @@
-"""Serves a WSGI application with eventlet; the only module that imports it."""
+"""Serve a WSGI application with eventlet. No other module imports eventlet."""
 
 import errno
 import logging
@@ -21,56 +21,62 @@ if TYPE_CHECKING:
 
 _log = logging.getLogger(__name__)
 
-#: Messages that a client may send over a WebSocket without waiting for an answer.
+#: The number of messages that a WebSocket client may send without any pause.
 _MAX_UNANSWERED = 500
-#: Calls of `recv` that read one such message.
+#: The number of `recv` calls that it takes to read one WebSocket message.
 _READS_PER_MESSAGE = 3
-#: Seconds after which a connection is closed on which nothing is sent or received.
+#: A connection is closed after this many seconds without any traffic.
 _IDLE_SECONDS = 60
-#: All headers of a request.  Browsers send the cookies of every port of a host, and eventlet takes
-#: only 8 kB of them.  Python itself refuses a single header of more than 64 KiB, with the reason.
+#: The limit for all headers of a request together. Browsers send the cookies of every port of a
+#: host, which can exceed eventlet's default of 8 kB. Python itself rejects a single header of more
+#: than 64 KiB, and reports the reason.
 _MAX_HEADER_BYTES = 1 << 17
-#: Connections that the system accepts before the server does.
+#: The number of connections that the operating system queues until the server accepts them.
 _BACKLOG = 1024
-#: After this many new connections the server yields.
+#: The server yields to other green threads after accepting this many connections.
 _ACCEPTED_TOGETHER = 20
-#: Open files that are no connections: pipes to processes, databases, uploads.
+#: File descriptors reserved for uses other than connections: pipes, databases and uploads.
 _OTHER_FILES = 300
-#: Seconds until a connection that could not be accepted is tried again.
+#: Seconds to wait before calling `accept` again after it has failed.
 _RETRY_SECONDS = 0.2
-#: Errors of `accept` that do not pass.
+#: Errors of `accept` that are permanent, so retrying is useless.
 _NOT_LISTENING = (errno.EBADF, errno.EINVAL, errno.ENOTSOCK)
 
 
 class EventletServer:
-    """An HTTP server. Creating it patches Python's blocking functions.
+    """An HTTP server that runs on eventlet's green threads.
 
-    So modules that use them, such as all others of the server, must be imported later.
+    Creating it monkey-patches Python's blocking functions. Modules that use these functions, which
+    includes the rest of the server, must therefore be imported afterwards.
     """
 
     def __init__(self) -> None:
         warnings.filterwarnings("ignore", message=r"\s*Eventlet is deprecated")
         import eventlet
 
-        # That import has looked for packages in ringscope.exe, a zip.  Its lock would be left
-        # unpatched, and eventlet would print an error about it.
+        # Importing eventlet has searched ringscope.exe, which is a zip file, for packages. The
+        # cached zip file holds a lock that cannot be patched, and eventlet would print an error.
         MetadataPathFinder().invalidate_caches()
         eventlet.monkey_patch()
         import eventlet.websocket
         import eventlet.wsgi
 
         eventlet.wsgi.MAX_HEADER_LINE = eventlet.wsgi.MAX_TOTAL_HEADER_SIZE = _MAX_HEADER_BYTES
-        # Windows has this further word for a client that has gone; eventlet would log a traceback.
+        # Windows also reports a disconnected client as ECONNABORTED. Without this, eventlet would
+        # log a traceback for it.
         for gone in eventlet.wsgi.BROKEN_SOCK, eventlet.websocket.ACCEPTABLE_CLIENT_ERRORS:
             gone.add(errno.ECONNABORTED)
         self._eventlet: Any = eventlet
         self._listener: Any = None
         self._serving: Any = None
-        #: Why it stopped serving by itself.
+        #: The reason why the server stopped unexpectedly, or None if it has not.
         self.failure: str | None = None
 
     def listen(self, host: str, port: int) -> int:
-        """Listen on a port that no other process uses, any if 0; return it. Raises OSError."""
+        """Start listening and return the port. If `port` is 0, any free port is used.
+
+        Raises `OSError` if listening fails, for example because another process uses the port.
+        """
         family = socket.AF_INET6 if ":" in host else socket.AF_INET
         self._listener = self._eventlet.listen(
             (host.strip("[]"), port), family=family, reuse_port=False, backlog=_BACKLOG
@@ -80,7 +86,10 @@ class EventletServer:
         return int(self._listener.getsockname()[1])
 
     def _accept(self, accept: Callable[[], object]) -> object:
-        """Return the next connection. eventlet stops serving at any error, even a lack of files."""
+        """Call `accept` and return the new connection, retrying after temporary errors.
+
+        Eventlet would stop serving at any error, even if it only ran out of file descriptors.
+        """
         while True:
             try:
                 return accept()
@@ -91,7 +100,10 @@ class EventletServer:
                 self._eventlet.sleep(_RETRY_SECONDS)
 
     def start(self, app: Wsgi, max_connections: int) -> None:
-        """Serve `app` in the background, with fewer connections if the system allows no more."""
+        """Serve `app` in a background thread.
+
+        `max_connections` is lowered if the operating system does not allow that many open files.
+        """
         from ringscope.server.web.clients import ConnectionLimiter
 
         max_connections = allowed_connections(max_connections, _OTHER_FILES)
@@ -104,11 +116,15 @@ class EventletServer:
             socket_timeout=_IDLE_SECONDS,
             log_output=False,
             debug=False,
-            minimum_chunk_size=1,  # or a story's first draft waits until there are 4,096 bytes
+            minimum_chunk_size=1,  # Otherwise streamed responses are buffered up to 4,096 bytes.
         )
 
     def _serve(self, app: Wsgi, **options: object) -> None:
-        """Serve until `stop`. Otherwise end the process, so that its supervisor notices."""
+        """Serve until `stop` is called.
+
+        If serving ends for another reason, set `failure` and terminate the process, so that its
+        supervisor notices.
+        """
         try:
             self._eventlet.wsgi.server(self._listener, app, **options)
             self.failure = "its socket was closed"
@@ -117,7 +133,7 @@ class EventletServer:
         signal.raise_signal(signal.SIGTERM)
 
     def exit_with_parent(self) -> None:
-        """Stop this process when the socket to its `parent` closes."""
+        """Arrange for this process to terminate when the socket to its parent process closes."""
         self._eventlet.spawn(_terminate_when_closed)
 
     def stop(self) -> None:
@@ -125,7 +141,7 @@ class EventletServer:
         self._serving.kill()
 
     def _track(self, app: Wsgi, connections: "ConnectionLimiter[Any]") -> Wsgi:
-        """Return `app`; while it answers a request, the connection counts as busy."""
+        """Wrap `app` so that a connection is marked as busy while its request is being answered."""
 
         def tracked(environ: Environ, start_response: StartResponse) -> Iterable[bytes]:
             connection = environ["eventlet.input"].get_socket()
@@ -140,17 +156,18 @@ class EventletServer:
         return tracked
 
     def _yield_while_reading(self, connection: Any) -> None:
-        """Let a WebSocket yield while its client sends many messages.
+        """Patch a WebSocket's `recv` to yield to other threads while the client floods it.
 
-        Data that have arrived are read without waiting, so a client that sends without end would be
-        the only one served. One that never waits for an answer is disconnected.
+        Eventlet does not yield if data is already available, so a client that never stops sending
+        would starve all others. After `_MAX_UNANSWERED` messages without a pause, the client is
+        disconnected.
         """
         receive, ahead = connection.recv, 0
 
         def receive_and_yield(size: int) -> bytes:
             nonlocal ahead
             if ahead > _MAX_UNANSWERED * _READS_PER_MESSAGE:
-                return b""  # as if the client had disconnected
+                return b""  # This looks like a disconnected client to the caller.
             try:
                 ahead = ahead + 1 if connection.fd.recv(1, socket.MSG_PEEK) else 0
             except BlockingIOError:
@@ -172,7 +189,7 @@ class EventletServer:
 def _pool(eventlet: Any, connections: "ConnectionLimiter[Any]", max_connections: int) -> Any:
     """Return a pool that serves each connection in a green thread.
 
-    It yields now and then, or a client that connects without end would be the only one served.
+    The pool yields regularly, so that a client that keeps opening connections cannot starve others.
     """
 
     class Pool(eventlet.GreenPool):  # type: ignore[misc]
@@ -191,13 +208,15 @@ def _pool(eventlet: Any, connections: "ConnectionLimiter[Any]", max_connections:
 
 
 def with_connection_info(app: Wsgi) -> Wsgi:
-    """Return `app` with `IS_CONNECTED` in the environment of its requests.
+    """Wrap `app` so that `environ[IS_CONNECTED]()` returns whether the client is still connected.
 
-    It also marks chunked bodies as complete, or Flask would take them for empty.
+    The wrapper also sets `wsgi.input_terminated` for chunked bodies, which Flask would otherwise
+    treat as empty.
     """
 
     def informed(environ: Environ, start_response: StartResponse) -> Iterable[bytes]:
-        client = environ["eventlet.input"].get_socket().fd  # not eventlet's: it never blocks
+        # Use the raw socket, because it never blocks. Eventlet's wrapper would wait for data.
+        client = environ["eventlet.input"].get_socket().fd
 
         def is_connected() -> bool:
             try:
@@ -212,7 +231,7 @@ def with_connection_info(app: Wsgi) -> Wsgi:
             environ["wsgi.input_terminated"] = True
         sent_headers = {name.lower() for name, _ in environ.get("headers_raw", ())}
         if "content-type" not in sent_headers and environ.get("CONTENT_LENGTH", "0") == "0":
-            # eventlet fills in text/plain, so a request without a body would seem an empty file.
+            # Eventlet defaults to text/plain, which would look like the upload of an empty file.
             environ.pop("CONTENT_TYPE", None)
         return app(environ, start_response)
 
@@ -220,19 +239,19 @@ def with_connection_info(app: Wsgi) -> Wsgi:
 
 
 def _disconnect(connection: Any) -> None:
-    """Close a connection, also while another green thread reads or writes it."""
+    """Shut down a connection, even while another green thread is reading or writing it."""
     from eventlet.hubs import get_hub
 
     with suppress(OSError):
         connection.shutdown(socket.SHUT_RDWR)
-    # On Windows that does not wake the other thread, which would keep its place for a minute.
+    # On Windows, the shutdown does not wake that thread, which would stay in the pool for a minute.
     hub = get_hub()
     for waiting in hub.listeners.values():
         hub.schedule_call_global(0, _wake, waiting, connection.fileno())
 
 
 def _wake(listeners: dict[int, Any], number: int) -> None:
-    """Let the green thread that waits for a socket try it again, if one still waits."""
+    """Wake the green thread that is waiting for a socket's file descriptor, if there is one."""
     if listener := listeners.get(number):
         listener.cb(number)
 

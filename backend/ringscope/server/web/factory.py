@@ -1,4 +1,4 @@
-"""The application factory: the services of a server behind REST, Socket.IO and the page."""
+"""Create the Flask application, which serves the REST API, Socket.IO and the dashboard."""
 
 import time
 from dataclasses import dataclass, field
@@ -27,11 +27,15 @@ from ringscope.server.web.socket_api import SocketApi, SocketSender, make_socket
 class Config:
     """The configuration of a server.
 
-    `instance`: folder for its data. `host`, `token`, `public`, `embedders` and `guests`: see
-    `AuthMiddleware`. `async_mode`: that of Socket.IO, `threading` in tests, `eventlet` when served.
-    `static`: the built page. `files`, `node_folders` and `membership`: see `FileOffer`. `secrets`:
-    files that uploaded programs must not see, such as the token's. `proxies`: addresses or networks
-    of those on other machines.
+    `host`, `token`, `public`, `embedders` and `guests` are passed to `AuthMiddleware`, and `files`,
+    `node_folders` and `membership` to `FileOffer`. Those classes describe them.
+
+    Attributes:
+        instance: The folder for the server's data.
+        async_mode: Socket.IO's mode, which is "threading" in tests and "eventlet" in production.
+        static: The folder with the built dashboard.
+        secrets: Files that uploaded programs must not be able to read, such as the token file.
+        proxies: Addresses or networks of trusted reverse proxies on other machines.
     """
 
     instance: Path
@@ -51,9 +55,10 @@ class Config:
 
 
 def create_app(config: Config) -> OpenAPI:
-    """Return the application; `app.extensions["ringscope"]` has its `Services`.
+    """Create the Flask application and start its background tasks.
 
-    Raises `CannotOpenError` if the folder cannot be used.
+    The server's `Services` are stored in `app.extensions["ringscope"]`. Raises `CannotOpenError` if
+    the folder `config.instance` cannot be used.
     """
     app = OpenAPI(
         __name__,
@@ -63,7 +68,7 @@ def create_app(config: Config) -> OpenAPI:
     )
     app.config["MAX_CONTENT_LENGTH"] = config.limits.upload
     socketio = make_socketio(config.async_mode)
-    # Before Python 3.13, `monotonic` advances on Windows only once in eight time slices.
+    # On Windows before Python 3.13, `monotonic` is too coarse: one step lasts eight time slices.
     runtime = Runtime(time.perf_counter, socketio.sleep, socketio.start_background_task)
     auth = AuthMiddleware(
         config.host,
@@ -75,7 +80,8 @@ def create_app(config: Config) -> OpenAPI:
         config.guests,
     )
     path = auth.public.path if auth.public else ""
-    app.spec_json = openapi() | {"servers": [{"url": path or "/"}]}  # the library only shows it
+    # We generate the OpenAPI document ourselves. flask-openapi3 only displays it.
+    app.spec_json = openapi() | {"servers": [{"url": path or "/"}]}
     is_public = config.public is not None or not is_loopback(config.host)
     offer = FileOffer(config.files, config.node_folders, is_public, config.membership)
     services = create_services(

@@ -1,4 +1,4 @@
-"""What operators see of a server: metrics in Prometheus' text format, and a log of requests."""
+"""Monitoring for operators: Prometheus metrics at `/metrics`, and a log of requests."""
 
 import logging
 from collections import Counter
@@ -16,13 +16,13 @@ from ringscope.server.web.clients import RateLimiter
 
 _log = logging.getLogger(__name__)
 
-#: Long polls: how long they take says nothing about the server.
+#: Requests to this path are long polls, so their duration says nothing about the server's speed.
 _UNTIMED = "/socket.io"
 _BUCKETS = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 10.0)
 
 
 class Metrics(Collector):
-    """All metrics of a server; the Prometheus client adds those of its process."""
+    """Collects the server's Prometheus metrics, along with the standard metrics of the process."""
 
     def __init__(self, server: Services, clients: RateLimiter) -> None:
         self._server = server
@@ -37,7 +37,7 @@ class Metrics(Collector):
         self._registry.register(self)
 
     def serve(self, app: Flask) -> None:
-        """Add `/metrics` to `app`, and count and log its responses."""
+        """Add the route `/metrics` to `app`, and count, time and log the responses of `app`."""
         app.add_url_rule("/metrics", "metrics", self._respond)
         app.wsgi_app = self._measure(app.wsgi_app)  # type: ignore[assignment, method-assign]
 
@@ -83,7 +83,7 @@ class Metrics(Collector):
 def _log_request(environ: Environ, status: int, seconds: float) -> None:
     fields = {
         "method": environ["REQUEST_METHOD"],
-        "path": environ["PATH_INFO"],  # not the query, which may be private
+        "path": environ["PATH_INFO"],  # The query is left out, as it may be private.
         "status": status,
         "milliseconds": round(1000 * seconds, 1),
         "client": address_of(environ),
@@ -102,7 +102,7 @@ def _total(name: str, help: str, value: float | Mapping[str, float], label: str 
 def _add_values(
     metric: GaugeMetricFamily | CounterMetricFamily, value: float | Mapping[str, float]
 ) -> Metric:
-    """Return `metric` with its one value, or with one for each value of its label."""
+    """Add `value` to `metric` and return the metric. A mapping adds one sample per label value."""
     if isinstance(value, Mapping):
         for label, one in value.items():
             metric.add_metric([label], one)

@@ -1,4 +1,4 @@
-"""The OpenAPI document of the REST interface, derived from the table of commands."""
+"""Generate the OpenAPI document of the REST API from the table of commands."""
 
 from collections.abc import Iterable
 from functools import cache
@@ -12,7 +12,8 @@ from ringscope.server.commands import ROUTES, Route
 from ringscope.server.wire import Problem
 
 _SCHEMAS = "#/components/schemas/"
-#: Schemas and tags that had another name in release 0.6 keep it: generated clients use these names.
+#: Maps current names of schemas and tags to their names in release 0.6. The document keeps the
+#: released names, because generated clients use them.
 _RELEASED_NAMES = {
     "ExplanationStep": "Step",
     "LinkGroup": "Links",
@@ -25,18 +26,18 @@ _RELEASED_NAMES = {
     "Violation": "Broken",
     "inspect": "past",
 }
-#: Either with the server's token or, if it has none, without.
+#: The security requirement. The token is optional, because a server may not have one.
 _TOKEN: list[dict[str, list[Any]]] = [{"token": []}, {}]
 
 
 def _plain(kind: type) -> dict[str, Any]:
-    """Return the schema of a type that msgspec does not know: an action is sent as its line."""
+    """Return the schema of an `Action`, which is sent as a string with its scenario line."""
     assert issubclass(kind, Action)
     return {"type": "string"}
 
 
 def _schemas(kinds: Iterable[Any]) -> tuple[list[dict[str, Any]], dict[str, Any]]:
-    """Return the schemas of `kinds`, and those that they refer to by name."""
+    """Return the JSON schema of each type in `kinds`, and a dict of the schemas they refer to."""
     found, named = msgspec.json.schema_components(
         kinds, schema_hook=_plain, ref_template=_SCHEMAS + "{name}"
     )
@@ -45,12 +46,13 @@ def _schemas(kinds: Iterable[Any]) -> tuple[list[dict[str, Any]], dict[str, Any]
 
 @cache
 def openapi() -> dict[str, Any]:
-    """Return the document."""
+    """Return the OpenAPI 3.1 document that describes all REST routes."""
     requests, request_schemas = _schemas(route.command.arguments for route in ROUTES)
     answers, schemas = _schemas([*(route.command.return_type for route in ROUTES), Problem])
     arguments = [request_schemas[_name(request)] for request in requests]
     for request in requests:
-        request_schemas.pop(_name(request), None)  # a body has only some of the arguments
+        # A request body has only some of the arguments, so `_body` creates a separate schema.
+        request_schemas.pop(_name(request), None)
     problem = {
         "description": "What went wrong",
         "content": {"application/problem+json": {"schema": answers.pop()}},
@@ -69,7 +71,7 @@ def openapi() -> dict[str, Any]:
             operation["requestBody"] = {"content": content, "required": required}
         if route.method != "GET":
             operation["security"] = _TOKEN
-            operation["responses"]["507"] = problem  # the disk is full
+            operation["responses"]["507"] = problem  # Status 507 means that the disk is full.
         path = route.path.replace("<", "{").replace(">", "}")
         paths.setdefault(path, {})[route.method.lower()] = operation
     document: dict[str, Any] = {
@@ -92,9 +94,10 @@ def _released(name: str) -> str:
 
 
 def _portable(value: Any) -> Any:
-    """Return a part of the document for generators of clients, with released schema names.
+    """Return a copy of a part of the OpenAPI document, adjusted for client generators.
 
-    Without `"items": false` of tuples, which some generators reject; their length says the same.
+    Renamed schemas get their released names back. `"items": false` is removed from tuples, because
+    some generators reject it, and the length limits already have the same effect.
     """
     if isinstance(value, list):
         return [_portable(part) for part in value]
@@ -117,9 +120,9 @@ def _name(reference: dict[str, str]) -> str:
 
 
 def _text(schema: dict[str, Any]) -> dict[str, Any]:
-    """Return the schema of a field that is sent as text, as `payload.parse_texts` reads it.
+    """Adapt a field's schema for a value that is sent as text in a URL or a form.
 
-    It can be left out, but not be null, and the items of a list are texts.
+    As in `payload.parse_texts`, the field can be omitted but not null, and list items are strings.
     """
     kinds = [kind for kind in schema.get("anyOf", ()) if kind != {"type": "null"}]
     schema = kinds[0] if len(kinds) == 1 else schema
@@ -140,13 +143,17 @@ def _parameter(route: Route, name: str, schema: dict[str, Any], required: bool) 
     parameter = {"name": name, "in": "query", "required": required}
     if required and route.upload and "application/json" in route.upload.media:
         parameter |= {"required": False, "description": "Required, either here or in the body."}
-    if schema.get("type") == "object":  # with `schema`, clients would send each key as a parameter
+    # With a plain `schema`, clients would send each key of an object as a separate parameter.
+    if schema.get("type") == "object":
         return parameter | {"content": {"application/json": {"schema": schema}}}
     return parameter | {"schema": schema}
 
 
 def _content(route: Route, fields: dict[str, Any], schemas: dict[str, Any]) -> dict[str, Any]:
-    """Return the schemas of the body by media type; adds that of JSON to `schemas`."""
+    """Return the schema of a route's request body for each media type that the route accepts.
+
+    The schema of a JSON body is added to `schemas`, and the result only refers to it.
+    """
     of_body = ("application/json",) if route.in_body else ()
     media = route.upload.media if route.upload else of_body
     return {one: {"schema": _body(one, route, fields, schemas)} for one in media}
@@ -183,7 +190,7 @@ def _answers(route: Route, schema: dict[str, Any]) -> dict[str, Any]:
     if route.media != "application/json":
         schema = {"type": "string"}
     elif schema == {"type": "string"}:
-        schema = {}  # JSON in the format of another tool
+        schema = {}  # The string is JSON in the format of another tool, so any value is allowed.
     answer = {"description": "The answer", "content": {route.media: {"schema": schema}}}
     statuses = (200, 202) if route.status == 202 else (route.status,)
     return {str(status): answer for status in statuses}

@@ -1,4 +1,4 @@
-"""Serves the built page, or a hint if it has not been built, and plotly.js."""
+"""Serve the dashboard's files and plotly.js, or build instructions if the files are missing."""
 
 import gzip
 import importlib.util
@@ -18,15 +18,21 @@ _HINT = """<!doctype html>
 <code>make setup</code> in the repository, then load this address again.</p>
 <p>The <a href="./openapi/swagger">REST interface</a> works without it.</p>
 """
-#: Python would ask Windows' registry, which may call a script text/plain; no browser runs that.
+#: On Windows, Python reads media types from the registry, which may list scripts as text/plain.
+#: Browsers refuse to run such scripts.
 _TYPES = {".js": "text/javascript", ".css": "text/css", ".svg": "image/svg+xml"}
 
 
 def pages(static: Path = STATIC_DIR, public: str = "") -> Blueprint:
-    """Return the routes of the page that was built to `static`; `public`: its public URL."""
+    """Return a blueprint that serves the dashboard.
+
+    Args:
+        static: The folder with the built dashboard.
+        public: The server's URL behind a reverse proxy, or "" without a proxy.
+    """
     blueprint = Blueprint("pages", __name__)
 
-    # All these addresses have the same file; the page reads the address itself.
+    # All these paths return the same file. The dashboard does its own routing in the browser.
     @blueprint.get("/")
     @blueprint.get("/runs")
     @blueprint.get("/runs/")
@@ -39,12 +45,13 @@ def pages(static: Path = STATIC_DIR, public: str = "") -> Blueprint:
     @blueprint.get("/course")
     @blueprint.get("/experiment")
     @blueprint.get("/play")
-    @blueprint.get("/play/")  # as the static site writes them
+    @blueprint.get("/play/")  # The static site's links end with a slash.
     @blueprint.get("/learn/")
     def index(_path: str = "", file: str = "index.html") -> Response:
         built = static / file
         page = built.read_text(encoding="utf-8") if built.is_file() else _HINT
-        # Without a path of its own, the server may still be below one that a proxy has removed.
+        # A proxy may have removed a path prefix that we do not know, so links are relative by
+        # default.
         upward = "../" * (request.path.count("/") - 1) or "./"
         root = f"{request.script_root}/" if request.script_root else upward
         script = address_script(request.path, public or request.host_url.rstrip("/"))
@@ -72,7 +79,7 @@ def pages(static: Path = STATIC_DIR, public: str = "") -> Blueprint:
             return _send(static, name)
         response = index()
         if response.status_code == 200:
-            response.status_code = 404  # the page shows an error, with links
+            response.status_code = 404  # The dashboard then shows an error page with links.
         return response
 
     return blueprint
@@ -83,14 +90,14 @@ vendor = Blueprint("vendor", __name__)
 
 @vendor.get("/vendor/plotly.min.js")
 def plotly() -> Response:
-    """Return plotly.js, for programs that draw the figures of REST."""
+    """Return plotly.js, for clients that draw the figures that the REST API returns."""
     response = _send_compressed(_plotly_folder(), "plotly.min.js")
     response.headers["Cache-Control"] = "public, max-age=86400"
     return response
 
 
 def _plotly_folder() -> Path:
-    """Return the folder of plotly.js in the Python package, without the slow import."""
+    """Return the folder of plotly.js in the plotly package, without the slow import of plotly."""
     package = importlib.util.find_spec("plotly")
     assert package is not None
     assert package.origin is not None
@@ -102,7 +109,7 @@ def _send(folder: Path, name: str) -> Response:
 
 
 def _send_compressed(folder: Path, name: str) -> Response:
-    """Return a file of `folder`, compressed if the client accepts that."""
+    """Return a response with the file `name` in `folder`, gzipped if the client accepts gzip."""
     response = _send(folder, name)
     response.vary.add("Accept-Encoding")
     if response.status_code == 200 and request.accept_encodings["gzip"] > 0:

@@ -1,4 +1,4 @@
-"""Converts what clients send to the types that commands expect."""
+"""Validate the arguments that clients send, and convert them to the types that commands expect."""
 
 import re
 from collections.abc import Mapping, Sequence
@@ -19,7 +19,7 @@ _EMPTY_ERROR = re.compile(r"Expected `\w+` of length >= 1")
 
 
 def parse_payload(payload: object, kind: type[S]) -> S:
-    """Return `payload` as a value of `kind`; raises `ProblemError` if it does not fit."""
+    """Convert decoded JSON to the struct type `kind`. Raises `ProblemError` if it is invalid."""
     try:
         return msgspec.convert(payload, kind, dec_hook=_unchanged)
     except msgspec.ValidationError as error:
@@ -27,13 +27,17 @@ def parse_payload(payload: object, kind: type[S]) -> S:
 
 
 def parse_texts(texts: Mapping[str, Sequence[str]], kind: type[msgspec.Struct]) -> dict[str, Any]:
-    """Return values of some fields of `kind`, parsed from text; raises `ProblemError`."""
+    """Parse query or form parameters according to the field types of the struct `kind`.
+
+    `texts` maps each field name to all strings that were sent for it. The result maps the same
+    names to the parsed values. Raises `ProblemError` if a value is invalid.
+    """
     kinds = {field.encode_name: field.type for field in msgspec.structs.fields(kind)}
     values = {}
     for name, given in texts.items():
         forms = _forms_of(kinds[name])
         try:
-            if inspect.ListType in forms:  # repeated, or with commas
+            if inspect.ListType in forms:  # A list is sent as a repeated parameter, or with commas.
                 values[name] = [item.strip() for text in given for item in text.split(",")]
             elif len(given) > 1:
                 raise bad_request(f"{name} is given {len(given)} times")
@@ -52,7 +56,7 @@ def parse_texts(texts: Mapping[str, Sequence[str]], kind: type[msgspec.Struct]) 
 
 @cache
 def _forms_of(kind: Any) -> set[type]:
-    """Return the classes of `msgspec.inspect` for the alternatives of a type."""
+    """Return the `msgspec.inspect` class of the type `kind`, or of each member if it is a union."""
 
     def forms(info: inspect.Type) -> set[type]:
         if isinstance(info, inspect.Metadata):
@@ -66,12 +70,16 @@ def _forms_of(kind: Any) -> set[type]:
 
 def _parse_text(text: str, kind: Any) -> Any:
     if text.lower() == "null" or (text.isascii() and text.isdecimal() and text[0] != "0"):
-        return msgspec.convert(text, kind, strict=False)  # what programs send needs no reader
+        # Null and plain integers do not need the lenient parser that is meant for people.
+        return msgspec.convert(text, kind, strict=False)
     return msgspec.convert(read_as(text, kind), kind, strict=False)
 
 
 def _describe(error: str, fields: Sequence[str] = ()) -> str:
-    """Return an error of msgspec as "field: reason". `fields`: those of the outermost object."""
+    """Rewrite a msgspec validation error as "field: reason".
+
+    `fields` are the valid top-level field names, which are listed if the field is unknown.
+    """
     reason, _, place = error.partition(" - at `$")
     field = place.strip(".`")
     if found := _FIELD_ERROR.fullmatch(reason):
@@ -84,5 +92,5 @@ def _describe(error: str, fields: Sequence[str] = ()) -> str:
 
 
 def _unchanged(kind: type, value: object) -> object:
-    """Return a value of a type that msgspec does not know, such as an open file, as it is."""
+    """Return `value` unchanged. This hook lets msgspec accept custom types, such as open files."""
     return value

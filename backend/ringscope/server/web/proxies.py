@@ -1,10 +1,11 @@
-"""Helps whoever reaches the server through a proxy that it was not told about.
+"""Support for reverse proxies, in particular for those that the server is not configured for.
 
-Such requests cannot be told from those of an attacker's page, so they stay refused. But page and
-terminal name the `--public-url` that would let them in. Only the browser knows that address for
-sure, so each page has a script that sends it along.
+Requests through an unknown proxy look like requests from an attacker's page, so they are refused.
+To help the user, the browser and the terminal show the `--public-url` that would fix this. Only the
+browser knows that URL for certain, so each page includes a script that sends it to the server.
 
-Like `auth`, this module imports nothing else of Ringscope.
+Like `auth`, this module is imported before eventlet patches Python, so it must import no other
+Ringscope module.
 """
 
 import base64
@@ -15,8 +16,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from html import escape
 from typing import Any
 
-#: If the browser's address is not one that the server knows, it asks to be let in, and shows why
-#: not. `path`: what the server takes for the end of that address.
+#: If the browser's URL differs from the one that the server expects, this script sends a test
+#: request. If the server refuses it, the script shows the reason. `path` is the page's path as the
+#: server sees it.
 _SCRIPT = """
 (async ({ path, known }) => {
   const here = location.pathname.split("/");
@@ -33,17 +35,22 @@ _SCRIPT = """
   document.body.prepend(notice);
 })(document.currentScript.dataset);
 """
-#: Allows that script in a Content-Security-Policy.
+#: The hash that allows `_SCRIPT` in a Content-Security-Policy.
 SCRIPT_SOURCE = f"'sha256-{base64.b64encode(hashlib.sha256(_SCRIPT.encode()).digest()).decode()}'"
 
 
 def address_script(path: str, known: str = "") -> str:
-    """Return the script for a page at `path` below the server's address, which is `known`."""
+    """Return a script tag that warns the user if the server refuses the URL in the browser.
+
+    Args:
+        path: The path of the page, relative to the server's base URL.
+        known: The base URL that the server expects. The script does nothing if the browser uses it.
+    """
     return f'<script data-path="{escape(path)}" data-known="{escape(known)}">{_SCRIPT}</script>'
 
 
 def refusal_page(reason: str, path: str) -> str:
-    """Return the page for a browser whose address the server does not know."""
+    """Return an HTML error page for a browser that used an unknown URL to reach the server."""
     return (
         '<!doctype html><html lang="en"><meta charset="utf-8"><title>Ringscope</title>'
         '<meta name="viewport" content="width=device-width"><body style="font: 16px/1.5 system-ui">'
@@ -52,7 +59,10 @@ def refusal_page(reason: str, path: str) -> str:
 
 
 def apparent_address(environ: Mapping[str, Any]) -> str:
-    """Return the address at which a request's sender seems to reach the server; not validated."""
+    """Guess from the request headers which base URL the client used to reach the server.
+
+    The result comes from the client and is not validated.
+    """
 
     def header(name: str) -> str:
         return str(environ.get(f"HTTP_{name}", "")).partition(",")[0].strip()
@@ -64,7 +74,10 @@ def apparent_address(environ: Mapping[str, Any]) -> str:
 
 
 def hosted_address(port: int) -> str | None:
-    """Return the address of `port` on a hub or in an editor in the browser; None elsewhere."""
+    """Return the public URL of `port` in browser-based VS Code, Codespaces or JupyterHub.
+
+    Returns None in any other environment. For JupyterHub, the host name is a placeholder.
+    """
     variable = os.environ.get
     if (pattern := variable("VSCODE_PROXY_URI", "")).startswith("http"):
         return pattern.replace("{{port}}", str(port)).rstrip("/")
@@ -77,7 +90,11 @@ def hosted_address(port: int) -> str | None:
 
 
 def trusting(app: Any, proxies: Sequence[str]) -> Any:
-    """Return `app`, for which a request from these addresses or networks is from their client."""
+    """Wrap the WSGI `app` so that it trusts the X-Forwarded-For header from `proxies`.
+
+    `proxies` are IP addresses or networks. For their requests, REMOTE_ADDR is replaced with the
+    last address in that header.
+    """
     networks = [ipaddress.ip_network(proxy, strict=False) for proxy in proxies]
 
     def unmasked(environ: dict[str, Any], start_response: object) -> Iterable[bytes]:

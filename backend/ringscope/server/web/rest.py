@@ -1,6 +1,6 @@
-"""REST: serves the commands of `ringscope.server.commands.ROUTES`; see `docs/reference/rest.md`.
+"""Serve the commands in `ringscope.server.commands.ROUTES` as a REST API.
 
-All errors are answered as problems (RFC 9457).
+All errors are returned as problem details (RFC 9457). See `docs/reference/rest.md` for the API.
 """
 
 import gzip
@@ -31,7 +31,7 @@ from ringscope.server.wire import Problem
 
 _log = logging.getLogger(__name__)
 
-#: Answers of fewer bytes are not compressed.
+#: Smaller responses are not compressed.
 _MIN_COMPRESSED_BYTES = 2000
 _COMPRESSIBLE = ("application/json", "text/html", "text/css", "text/javascript", "image/svg+xml")
 _POLICY = (
@@ -43,7 +43,10 @@ _json = msgspec.json.Encoder().encode
 
 
 def serve_rest(app: Flask, server: Services, auth: AuthMiddleware, clients: RateLimiter) -> None:
-    """Add all routes to `app`, and problems, security headers and compression to its answers."""
+    """Add the REST routes and error handlers to `app`.
+
+    All responses of `app` also get security headers, and large text responses are compressed.
+    """
     app.request_class = StrictRequest
     for route in ROUTES:
         name = f"{route.method} {route.path}"
@@ -61,7 +64,7 @@ def _handler(
 ) -> Callable[..., Response]:
     def handle(**path: str) -> Response:
         caller = _caller(guests)
-        caller.check(route.command.open_to)  # before an upload is read
+        caller.check(route.command.open_to)  # Check access before reading an upload.
         with nullcontext() if route.idles else clients.pending_command(caller.address):
             payload = {**_query(route), **path, **route.given}
             for name, value in _body(route, server).items():
@@ -86,7 +89,7 @@ def _caller(guests: bool) -> Caller:
 
 
 def _query(route: Route) -> dict[str, Any]:
-    """Return the arguments that are sent as text: in the query, and perhaps in a form."""
+    """Parse the arguments in the query string, and in the form fields if the route accepts them."""
     try:
         texts = request.args.copy()
     except UnicodeDecodeError:
@@ -106,7 +109,10 @@ def _query(route: Route) -> dict[str, Any]:
 
 
 def _body(route: Route, server: Services) -> dict[str, Any]:
-    """Return the arguments in the body; raises `ProblemError` if the route takes none."""
+    """Return the arguments in the request body.
+
+    Raises `ProblemError` if the body is invalid, or if a GET or DELETE request has a body.
+    """
     if route.upload is not None:
         return route.upload.read(request, server.limits)
     if not content(request):
@@ -129,13 +135,14 @@ def _reply(route: Route, answer: Any) -> Response:
     if route.location:
         path = route.location.format_map(_Fields(answer))
         response.headers["Location"] = request.script_root + path
-    if route.media == "text/html":  # it contains texts of users, so no browser may open it here
+    # The page contains text from users, so browsers must not open it under this server's origin.
+    if route.media == "text/html":
         response.headers["Content-Disposition"] = "attachment"
     return response
 
 
 class _Fields:
-    """The attributes of a value as a mapping, for `str.format_map`."""
+    """Exposes an object's attributes as a mapping, for `str.format_map`."""
 
     def __init__(self, value: object) -> None:
         self._value = value
@@ -146,9 +153,9 @@ class _Fields:
 
 def _plain(route: Route, answer: Any) -> Response:
     if isinstance(answer, Iterator):
-        first = next(answer, b"")  # an error is raised here, before the status is sent
+        first = next(answer, b"")  # Raise any early error before the status is sent.
         response = Response(chain([first], answer))
-        response.headers["X-Accel-Buffering"] = "no"  # or nginx holds the pieces back
+        response.headers["X-Accel-Buffering"] = "no"  # Otherwise nginx buffers the stream.
         response.call_on_close(getattr(answer, "close", lambda: None))
     else:
         response = Response(answer if isinstance(answer, bytes | str) else _json(answer))
@@ -158,7 +165,7 @@ def _plain(route: Route, answer: Any) -> Response:
 
 
 def _gzipped(answer: GzippedGrading) -> Response:
-    """Return the grading compressed, or not if the client does not accept gzip."""
+    """Return a response with a gzipped grading, decompressed if the client does not accept gzip."""
     response = Response(answer.content, content_type="application/json")
     if request.accept_encodings["gzip"] > 0:
         response.headers["Content-Encoding"] = "gzip"
@@ -190,7 +197,7 @@ def _http_problem(error: HTTPException) -> Response:
 
 
 def _os_error(error: OSError) -> Response:
-    """Handle uploads for which the disk has no room."""
+    """Report a full disk, which an upload can cause. Any other `OSError` is an internal error."""
     if error.errno in NO_ROOM:
         return _problem(StorageFullError("the disk is full").problem)
     return _internal_error(error)
@@ -208,13 +215,14 @@ def _finish(response: Response, auth: AuthMiddleware) -> Response:
     headers = response.headers
     headers.setdefault("X-Content-Type-Options", "nosniff")
     if not auth.embedders:
-        headers.setdefault("X-Frame-Options", "DENY")  # it cannot name single origins
+        headers.setdefault("X-Frame-Options", "DENY")  # This header cannot allow specific origins.
     headers.setdefault("Referrer-Policy", "no-referrer")
     headers.setdefault("Cross-Origin-Opener-Policy", "same-origin")
     headers.setdefault("Cross-Origin-Resource-Policy", "same-origin")
     host = auth.public.host if auth.public else request.host
     policy = _POLICY.format(sockets=f"ws://{host} wss://{host}")
-    if "*" not in auth.embedders:  # "frame-ancestors *" would exclude the webviews of editors
+    # Even "frame-ancestors *" would block the webviews of editors, so "*" omits the directive.
+    if "*" not in auth.embedders:
         policy += "; frame-ancestors " + (" ".join(auth.embedders) or "'none'")
     if request.path.startswith("/openapi"):
         policy = policy.replace("default-src 'self';", "default-src 'self' 'unsafe-inline';")

@@ -1,6 +1,6 @@
-"""The live interface: serves the commands of `ringscope.server.commands.EVENTS` over Socket.IO.
+"""Serve the commands in `ringscope.server.commands.EVENTS` over Socket.IO.
 
-The acknowledgement of an event is the answer of its command, or a `Problem`.
+Each event is acknowledged with the result of its command, or with a `Problem` if the command fails.
 """
 
 import io
@@ -29,7 +29,7 @@ from ringscope.server.web.clients import RateLimiter
 from ringscope.server.web.payload import parse_payload
 
 _log = logging.getLogger(__name__)
-#: A client with as many unread messages gets errors until it has read some.
+#: A client with this many unread messages gets an error for each command until it catches up.
 _MAX_UNREAD = 16
 
 _encoder = msgspec.json.Encoder()
@@ -37,7 +37,7 @@ _decoder = msgspec.json.Decoder()
 
 
 class Json:
-    """The part of the `json` module that Socket.IO needs, with msgspec."""
+    """A msgspec-based replacement for the functions of the `json` module that Socket.IO uses."""
 
     @staticmethod
     def dumps(value: object, **_: object) -> str:
@@ -46,7 +46,7 @@ class Json:
 
     @staticmethod
     def loads(text: str, **_: object) -> Any:
-        """Return the value of the JSON `text`; raises ValueError if it is not valid."""
+        """Parse `text` as JSON. Raises `ValueError` if it is invalid."""
         try:
             return _decoder.decode(text)
         except (msgspec.DecodeError, RecursionError) as error:
@@ -54,15 +54,18 @@ class Json:
 
 
 class FastPacket(Packet):  # type: ignore[misc]
-    """A packet that is not searched for bytes. Socket.IO sets `json` on this class."""
+    """A Socket.IO packet that saves time by not searching its payload for binary data.
+
+    Socket.IO sets the `json` attribute on this class.
+    """
 
     uses_binary_events = False
 
 
 def make_socketio(async_mode: str) -> SocketIO:
-    """Return a Socket.IO server, without an application yet.
+    """Create a Socket.IO server that is not yet attached to a Flask application.
 
-    Its own logs are disabled: they contain a traceback for each invalid packet.
+    This also silences Socket.IO's loggers, which would log a traceback for each invalid packet.
     """
     for name in ("engineio.server", "socketio.server"):
         logging.getLogger(name).setLevel(logging.CRITICAL)
@@ -71,17 +74,17 @@ def make_socketio(async_mode: str) -> SocketIO:
         json=Json,
         serializer=FastPacket,
         ping_interval=5,
-        ping_timeout=15,  # a ping waits behind the frames sent before it
+        ping_timeout=15,  # A ping is queued behind the frames that were sent before it.
         max_http_buffer_size=100_000,
-        cors_allowed_origins=[],  # `AuthMiddleware` has checked the origin
+        cors_allowed_origins=[],  # `AuthMiddleware` has already checked the origin.
     )
 
 
 def tune_websockets(app: Wsgi) -> Wsgi:
-    """Return `app` with WebSockets that are not compressed and log no disconnections.
+    """Wrap `app` to disable WebSocket compression and to log socket errors only at debug level.
 
-    Browsers offer compression, which would take many times the CPU of sending. And each page that
-    is closed would leave an error about its socket.
+    Browsers offer compression, but it costs many times more CPU time than sending does. Socket
+    errors are routine, because every closed browser tab causes one.
     """
 
     def tuned(environ: Environ, start_response: StartResponse) -> Iterable[bytes]:
@@ -102,9 +105,9 @@ class _DebugStream(io.TextIOBase):
 
 
 def unread_packets(socketio: SocketIO, client: str) -> int:
-    """Return the number of packets queued for `client`, a session id of Socket.IO.
+    """Return the number of packets queued for `client`, which is a Socket.IO session id.
 
-    Socket.IO has no function for this, so it reads private queues; only here.
+    Socket.IO has no API for this, so we read its private queues. No other code should do that.
     """
     server = socketio.server
     connection = server.manager.eio_sid_from_sid(client, "/")
@@ -119,7 +122,7 @@ class SocketSender:
         self._socketio = socketio
 
     def send(self, client: str, event: str, payload: object) -> None:
-        """Send a message to a client."""
+        """Emit the Socket.IO event `event` with `payload` to one client."""
         self._socketio.emit(event, payload, to=client)
 
     def unread(self, client: str) -> int:
@@ -134,17 +137,20 @@ class SocketApi:
         self._server = server
         self._auth = auth
         self._clients = clients
-        self._callers: dict[str, Caller] = {}  # by client, while it is connected
+        self._callers: dict[str, Caller] = {}  # The connected clients, by session id.
 
     def register(self, socketio: SocketIO) -> None:
-        """Let `socketio` call this object."""
+        """Register this object's event handlers with `socketio`."""
         socketio.on_event("connect", self.connect)
         socketio.on_event("disconnect", self.disconnect)
         for name, command in EVENTS.items():
             socketio.on_event(name, self._handler(command))
 
     def connect(self, auth: object = None) -> None:
-        """Accept a client; without the token or the key of a guest it may only watch."""
+        """Register a new client, with the permissions that the credentials in `auth` give it.
+
+        If the server has a token, a client without that token or a guest key may only watch.
+        """
         given = auth if isinstance(auth, dict) else {}
         token, key = given.get("token"), key_digest(given.get("guest"))
         client, address = _client(), address_of(request.environ)
@@ -158,13 +164,13 @@ class SocketApi:
         )
 
     def disconnect(self, reason: object = None) -> None:
-        """Remove a client."""
+        """Remove the disconnected client and its subscriptions."""
         self._callers.pop(_client(), None)
         self._server.files.listeners.pop(_client(), None)
         self._server.broadcast.client_disconnected(_client())
 
     def _handler(self, command: Command) -> Callable[..., object]:
-        """Return a function that executes `command`, and returns its answer or a `Problem`."""
+        """Return an event handler that executes `command` and returns its result or a `Problem`."""
 
         def handle(*payloads: object) -> object:
             try:

@@ -1,6 +1,6 @@
-"""Writes the TypeScript types of all values that travel between server and page.
+"""Generate TypeScript types for all values that the server and the dashboard exchange.
 
-`make types` saves them as `frontend/src/wire.ts`; a test compares the two.
+`make types` saves them as `frontend/src/wire.ts`. A test checks that this file is up to date.
 """
 
 import inspect
@@ -62,7 +62,7 @@ _PLAIN: dict[type[schema.Type], str] = {
 
 
 def typescript() -> str:
-    """Return the TypeScript module."""
+    """Return the source code of `wire.ts`."""
     requests = [command.arguments for command in EVENTS.values()]
     commands = [*EVENTS.values(), *(route.command for route in ROUTES)]
     answers = [schema.type_info(command.return_type) for command in commands]
@@ -109,7 +109,7 @@ def typescript() -> str:
 
 
 def _operations() -> str:
-    """Return the meaning of each kind of operation, as a table."""
+    """Return a TypeScript constant with the flags, such as `writes`, of each kind of operation."""
     flags = ("needs_key", "writes", "stores", "deletes", "compares")
     rows = (
         f"  {name}: {json.dumps({flag: getattr(kind, flag) for flag in flags})},"
@@ -131,7 +131,7 @@ def _alias(name: str, values: Sequence[str]) -> str:
 
 
 def _reachable(structs: Sequence[type[msgspec.Struct]]) -> Iterator[type[msgspec.Struct]]:
-    """Yield the structs and all in their fields, each once, in the order of their first use."""
+    """Yield `structs` and all structs nested in their fields, once each, in breadth-first order."""
     seen: set[type[msgspec.Struct]] = set()
     todo = list(structs)
     while todo:
@@ -170,20 +170,24 @@ def _interface(struct: type[msgspec.Struct]) -> str:
 
 
 def _takes_json(route: Route) -> bool:
-    """Return whether a route takes a JSON body, if need be instead of one file."""
+    """Return whether a route accepts a JSON body, possibly as an alternative to a single file."""
     if upload := route.upload:
         return not upload.many and "application/json" in upload.media
     return bool(route.in_body)
 
 
 def _body(route: Route) -> str:
-    """Return the type of the JSON body of a route."""
+    """Return a TypeScript interface for the JSON body of a route."""
     arguments = route.command.arguments
     return _fields(arguments, f"{arguments.__name__}Body", True, route.in_path)
 
 
 def _fields(struct: type[msgspec.Struct], name: str, sent: bool, without: set[str]) -> str:
-    """Return a struct as an interface; fields that its sender may leave out are optional."""
+    """Return a TypeScript interface called `name` for `struct`, without the fields in `without`.
+
+    Fields that the sender may omit are optional. If clients send the struct (`is_request`), this
+    includes every field with a default.
+    """
     info = schema.type_info(struct)
     assert isinstance(info, schema.StructType)
     lines = [_comment(inspect.getdoc(struct) or ""), f"export interface {name} {{"]
@@ -229,7 +233,7 @@ def _type(kind: schema.Type) -> str:
         item = _type(kind.item_type)
         return f"readonly ({item})[]" if " " in item else f"readonly {item}[]"
     if isinstance(kind, schema.CustomType) and issubclass(kind.cls, Action):
-        return "string"  # its line
+        return "string"  # An action is sent as its scenario line.
     raise TypeError(f"no TypeScript for {kind}")
 
 

@@ -1,4 +1,7 @@
-"""Commands that only the site has.  They are not in the server's table, since one takes code."""
+"""Commands that exist only on the static site.
+
+They are kept out of the server's command table, because `save_node` runs code from the client.
+"""
 
 from contextlib import suppress
 from pathlib import Path
@@ -12,7 +15,8 @@ from ringscope.server.services import Services
 from ringscope.server.wire import Done, ServedFile
 from ringscope.site.demos import start_demo
 
-#: The versions of nodes that have loaded: `name@digest`, and the last one also as `name`.
+#: Stores the source of every node that loaded successfully. Each version has the key `name@digest`,
+#: and the latest is also stored under `name`.
 NODES_TABLE = "CREATE TABLE IF NOT EXISTS site_nodes (stem TEXT PRIMARY KEY, source TEXT NOT NULL)"
 NODES_FOLDER = Path("nodes")
 
@@ -22,7 +26,10 @@ def save_node(
     name: Annotated[str, Meta(pattern=r"^[\w-]{1,40}$")],
     source: Annotated[str, Meta(max_length=MAX_SOURCE)],
 ) -> ServedFile:
-    """Serve `source` as the file `name.py`."""
+    """Save `source` as the node `name.py` and load it. The result reports any loading error.
+
+    A node that loads successfully is also stored in the database, for the user's next visit.
+    """
     path = NODES_FOLDER / f"{name}.py"
     path.write_text(source, "utf-8")
     file = server.files.serve(path)
@@ -33,7 +40,10 @@ def save_node(
 
 
 def read_node(server: Services, conf: str) -> dict[str, str | None] | None:
-    """Return name and source of the node of a scenario; None if it has none, or is not valid."""
+    """Return the name and the source of the node that the scenario text `conf` uses.
+
+    Returns None if the scenario is invalid or has no node.
+    """
     with suppress(ProblemError):
         if code := server.library.check(conf, "shared").code:
             return {"node": code.name, "source": code.sources.text if code.sources else None}
@@ -41,6 +51,9 @@ def read_node(server: Services, conf: str) -> dict[str, str | None] | None:
 
 
 def open_demo(server: Services, name: str) -> Done:
-    """Make sure that the run of a demo exists: the page shows it before the engine is there."""
+    """Create the demo run of the scenario `name` if it does not exist yet.
+
+    The page shows a demo from precomputed data, so it may be on screen before the run exists.
+    """
     start_demo(server, name)
     return Done()

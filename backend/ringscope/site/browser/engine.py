@@ -1,4 +1,7 @@
-"""The server behind messages instead of sockets; `frontend/src/site/messages.ts` lists them."""
+"""Run the server in a web worker, with messages from the page instead of network connections.
+
+`frontend/src/site/messages.ts` lists the messages.
+"""
 
 import logging
 import time
@@ -32,7 +35,8 @@ from ringscope.site.browser.workers import InlineWorkerPool, yield_between_ticks
 
 _log = logging.getLogger(__name__)
 
-#: All of the database is in memory, and is read at each visit.  Python is slower here.
+#: These limits differ from a server's, because the whole database is loaded into memory at each
+#: visit, and Python is slower in a browser.
 _LIMITS = ServerLimits(peers=1000, stored_runs=200, log_room=64_000_000, check_seconds=300.0)
 _EVENTS = EVENTS | {
     one.__name__: Command(one, "anyone")
@@ -41,13 +45,14 @@ _EVENTS = EVENTS | {
 
 
 class BrowserEngine:
-    """The services of a server, with the database that `restore_database` makes of the arguments.
+    """The server's services, running in the browser.
 
-    The worker calls a method for each message of the page, in a green thread of its own.
+    `copy` is the saved database file, and `journal` has the transactions since it was saved. The
+    web worker calls one method for each message from the page, each in its own green thread.
     """
 
     def __init__(self, copy: Any, journal: Iterable[Any]) -> None:
-        self._connected: set[str] = set()  # sockets, and requests that are being answered
+        self._connected: set[str] = set()  # The ids of open sockets and of requests in progress.
         self._unread: Counter[str] = Counter()
         folder = Path.cwd()
         changes = (one.to_bytes() for one in journal)
@@ -71,7 +76,8 @@ class BrowserEngine:
         for folder in (commands.NODES_FOLDER, files.folder):
             folder.mkdir(exist_ok=True)
         rows = database.rows("SELECT stem, source FROM site_nodes")
-        for stem, source in rows:  # all first, since one node may import another
+        # Write all files before loading any, because one node may import another.
+        for stem, source in rows:
             folder = files.folder if "@" in stem else commands.NODES_FOLDER
             (folder / f"{stem}.py").write_text(source, "utf-8")
         for stem, source in rows:
@@ -81,7 +87,10 @@ class BrowserEngine:
     # --- messages of the page --------------------------------------------------------------------
 
     def request(self, client: str, method: str, path: str, media: str, body: Any) -> None:
-        """Answer a request of REST, piece by piece."""
+        """Handle a REST request, and post the status and the chunks of the response to the page.
+
+        `client` identifies the request, and `media` is the content type of `body`.
+        """
         self._connected.add(client)
         stream = BytesIO(body.to_bytes())
         environ = create_environ(path, method=method, content_type=media, input_stream=stream)
@@ -100,7 +109,10 @@ class BrowserEngine:
             self._connected.discard(client)
 
     def command(self, client: str, call: str, name: str, payload: str) -> None:
-        """Answer an event of a socket."""
+        """Execute the socket event `name` with its JSON `payload`, and post the result to the page.
+
+        `client` identifies the socket, and `call` identifies the call that waits for the result.
+        """
         self._connected.add(client)
         caller = Caller(client, is_connected=lambda: client in self._connected)
         try:
@@ -114,11 +126,11 @@ class BrowserEngine:
         _post("end", call, body=answer if isinstance(answer, bytes) else _json(answer))
 
     def received(self, client: str) -> None:
-        """Note that a socket has handled an event."""
+        """Record that the socket `client` has handled one of the events that were sent to it."""
         self._unread[client] -= 1
 
     def close(self, client: str) -> None:
-        """Forget a socket, or abort a request."""
+        """Disconnect the socket, or abort the request, that has the id `client`."""
         self._connected.discard(client)
         self._server.files.listeners.pop(client, None)
         self._server.broadcast.client_disconnected(client)
@@ -126,7 +138,7 @@ class BrowserEngine:
     # --- `ClientSender` --------------------------------------------------------------------------
 
     def send(self, client: str, event: str, payload: object) -> None:
-        """Send an event to a socket."""
+        """Post an event for the socket `client` to the page."""
         self._unread[client] += 1
         _post("event", client, event, _json(payload))
 

@@ -1,6 +1,7 @@
-"""The database between two visits: the page keeps a copy of it, and a journal of later changes.
+"""Restore the database when a user returns to the static site.
 
-Each tab has an engine of its own.  All append to the journal, so none overwrites another's runs.
+The page stores a copy of the database file and a journal of later transactions. Each browser tab
+has its own engine. All tabs append to the journal, so no tab overwrites the runs of another.
 """
 
 import sqlite3
@@ -12,12 +13,18 @@ import msgspec
 
 
 def restore_database(file: Path, copy: bytes, journal: Iterable[bytes]) -> None:
-    """Write the database `copy` with the transactions of `journal`, each in MessagePack."""
+    """Write the saved database `copy` to `file`, and replay the transactions in `journal`.
+
+    Each transaction is a MessagePack list of SQL statements with their parameters. A transaction
+    that violates a constraint is skipped.
+    """
     file.write_bytes(copy)
     with closing(sqlite3.connect(file)) as database:
-        database.execute("PRAGMA locking_mode = EXCLUSIVE")  # else WAL needs shared memory
+        # Otherwise WAL mode needs shared memory.
+        database.execute("PRAGMA locking_mode = EXCLUSIVE")
         database.execute("PRAGMA foreign_keys = ON")
         for transaction in journal:
-            with suppress(sqlite3.IntegrityError), database:  # another tab was first
+            # A conflict means that another tab made its change first.
+            with suppress(sqlite3.IntegrityError), database:
                 for change, values in msgspec.msgpack.decode(transaction):
                     database.execute(change, values)

@@ -1,4 +1,7 @@
-"""Stands in for `ringscope.kernel`: kernels run as JavaScript, on the memory of their arrays."""
+"""Replaces `ringscope.kernel` in the browser, where kernels run as JavaScript.
+
+The JavaScript code works directly on the memory of the numpy arrays, without copying them.
+"""
 
 from collections.abc import Callable
 from typing import Any
@@ -9,12 +12,12 @@ import numpy as np
 
 
 def kernel(function: Callable[..., Any]) -> Callable[..., Any]:
-    """Return the translation of `function`, if it has one."""
+    """Return a wrapper that calls the JavaScript version of `function`, or else `function`."""
     return _translated(function, function.__qualname__) or function
 
 
 def kernel_with(loop: Callable[..., Any], **functions: Callable[..., Any]) -> Callable[..., Any]:
-    """Return the translation of `loop` with these functions."""
+    """Return the JavaScript version of the kernel `loop` that was built to call `functions`."""
     name = "-".join([loop.__name__, *(one.__module__ for one in functions.values())])
     found = _translated(loop, name)
     assert found, f"{name} has not been translated"
@@ -22,7 +25,7 @@ def kernel_with(loop: Callable[..., Any], **functions: Callable[..., Any]) -> Ca
 
 
 def borrowed(array: object) -> object:
-    """Return `array`."""
+    """Return `array` unchanged. The real `borrowed` only matters for code that numba compiles."""
     return array
 
 

@@ -1,4 +1,4 @@
-"""Stands in for the package mmh3, which has no wheel for WebAssembly: MurmurHash3, unsigned."""
+"""Unsigned MurmurHash3 in pure Python, because the mmh3 package has no WebAssembly wheel."""
 
 from functools import lru_cache
 from struct import iter_unpack
@@ -9,7 +9,7 @@ _C1, _C2 = 0x87C37B91114253D5, 0x4CF5AD432745937F
 
 
 def hash(key: bytes, seed: int = 0, *, signed: Literal[False]) -> int:
-    """Return the hash of 32 bits, variant x86."""
+    """Return the unsigned 32-bit MurmurHash3 (x86 variant) of `key`."""
     state = seed
     for number, (word,) in enumerate(iter_unpack("<I", key + bytes(-len(key) % 4))):
         state ^= _rotate(word * 0xCC9E2D51, 15, 32) * 0x1B873593 & _WORD
@@ -23,7 +23,7 @@ def hash(key: bytes, seed: int = 0, *, signed: Literal[False]) -> int:
 
 @lru_cache(maxsize=1 << 14)
 def hash64(key: bytes | str, seed: int = 0, *, signed: Literal[False]) -> tuple[int, int]:
-    """Return both halves of the hash of 128 bits, variant x64."""
+    """Return the 128-bit MurmurHash3 (x64 variant) of `key` as two unsigned 64-bit integers."""
     data = key.encode() if isinstance(key, str) else key
     low = high = seed
     for number, (first, second) in enumerate(iter_unpack("<QQ", data + bytes(-len(data) % 16))):

@@ -1,7 +1,8 @@
-"""Packs the engine's Python for `build`, under Pyodide in Node: only it can write its bytecode.
+"""Pack the site's Python code into zip files, as a step of `ringscope.site.build`.
 
-Modules that the engine imports at its start are packed as bytecode, which saves each visit several
-seconds.  All others remain as sources.
+Modules that the engine imports at startup are packed as bytecode, which saves several seconds on
+each visit. All other modules stay as source. This script runs under Pyodide in Node.js, because
+only that Python can write matching bytecode.
 """
 
 import marshal
@@ -15,7 +16,10 @@ from ringscope.site.browser.start import load_engine
 
 
 def pack(folder: str) -> None:
-    """Write `packages.zip` of the `packages` in `folder`, and `python_stdlib.zip`."""
+    """Zip `folder/packages` and the standard library, with the startup modules as bytecode.
+
+    The results are `packages.zip` and `python_stdlib.zip` in `folder`.
+    """
     load_engine()
     packages = Path(folder, "packages")
     files = [one for one in packages.rglob("*") if one.is_file() and one.suffix != ".pyc"]
@@ -36,7 +40,8 @@ def _write(target: Path, root: str, files: Iterable[tuple[str, bytes]]) -> None:
                 code = (
                     cached.read_bytes()[16:]
                     if cached.is_file()
-                    else marshal.dumps(compile(content, name, "exec", optimize=2))  # no docstrings
+                    # Level 2 removes docstrings.
+                    else marshal.dumps(compile(content, name, "exec", optimize=2))
                 )
                 name, content = f"{name}c", MAGIC_NUMBER + bytes(12) + code
             archive.writestr(ZipInfo(name), content)

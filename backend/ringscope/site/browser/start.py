@@ -1,4 +1,4 @@
-"""Puts stand-ins in place of what a browser lacks, and only then imports the engine."""
+"""Replace the modules that do not work in a browser, and then import the engine."""
 
 import gc
 import sys
@@ -9,13 +9,14 @@ from ringscope.site.browser.threads import GreenLock
 
 
 def load_engine() -> type:
-    """Return the class of the engine."""
+    """Install the browser's kernels, mmh3 and lock, and then import and return `BrowserEngine`."""
     sys.modules.update({"ringscope.kernel": kernel, "mmh3": mmh3})
     vars(threading)["Lock"] = GreenLock
-    gc.disable()  # modules are no garbage, neither now nor later
+    gc.disable()  # Imports create only long-lived objects, so collecting garbage would waste time.
     from ringscope.server import runtime
 
-    runtime.SLICE_SECONDS = 0.02  # there is one client, and short slices compute few ticks at once
+    # There is only one client, so we can use longer time slices, which compute more ticks at once.
+    runtime.SLICE_SECONDS = 0.02
     from ringscope.site.browser.engine import BrowserEngine
 
     gc.freeze()

@@ -1,4 +1,7 @@
-"""Green threads, as eventlet gives them to the server: the browser switches stacks at `sleep`."""
+"""Green threads for the browser, which replace those that eventlet provides on the server.
+
+Threads switch only in `sleep`, where the browser suspends the current stack.
+"""
 
 from collections.abc import Callable
 
@@ -9,23 +12,26 @@ _POLL_SECONDS = 0.002
 
 
 def sleep(seconds: float) -> None:
-    """Let the other threads run."""
+    """Suspend this green thread for `seconds`, and let the others run meanwhile."""
     run_sync(bridge.sleep(seconds))
 
 
 def spawn(function: Callable[[], None]) -> None:
-    """Call `function` in a thread of its own."""
+    """Call `function` in a new green thread."""
     bridge.spawn(create_proxy(function))
 
 
 class GreenLock:
-    """Stands in for `threading.Lock`, with which all green threads would wait for ever."""
+    """A replacement for `threading.Lock` that lets other green threads run while it waits.
+
+    Waiting for a real lock would block all green threads forever, including the lock's holder.
+    """
 
     def __init__(self) -> None:
         self._locked = False
 
     def acquire(self, blocking: bool = True) -> bool:
-        """Take the lock; return whether that has succeeded."""
+        """Acquire the lock and return True, or return False if it is held and not `blocking`."""
         while self._locked:
             if not blocking:
                 return False
@@ -34,12 +40,12 @@ class GreenLock:
         return True
 
     def release(self, *_: object) -> None:
-        """Free the lock."""
+        """Release the lock."""
         self._locked = False
 
     def locked(self) -> bool:
-        """Return whether a thread has the lock."""
+        """Return whether the lock is held."""
         return self._locked
 
     __enter__, __exit__ = acquire, release
-    _at_fork_reinit = release  # the standard library looks it up
+    _at_fork_reinit = release  # The standard library expects locks to have this method.

@@ -1,4 +1,7 @@
-"""Workers without processes: tasks run in time slices, in the green thread that waits for them."""
+"""A worker pool for the browser, which cannot start processes.
+
+Each task runs in the green thread that waits for its results, and yields after each time slice.
+"""
 
 from collections.abc import Callable, Iterator
 from contextvars import ContextVar
@@ -16,13 +19,17 @@ from ringscope.simulation.cluster import Cluster
 
 T = TypeVar("T")
 
-#: Kinds of tasks that play many runs without yielding, since a server gives them a process.
+#: Kinds of tasks that execute many runs without yielding, because on a server they have their own
+#: process.
 _UNYIELDING = ("hunts", "checks", "standings")
 _before_tick: ContextVar[Callable[[], None] | None] = ContextVar("before_tick", default=None)
 
 
 def yield_between_ticks() -> None:
-    """Let clusters yield for the tasks that do not, so that these can be watched and cancelled."""
+    """Patch `Cluster.advance` to yield to other threads during tasks that never yield themselves.
+
+    Without this, the page could neither show the progress of such a task nor cancel it.
+    """
     advance = Cluster.advance
 
     def yielding(self: Cluster, until: int) -> list[AnyEvent]:
@@ -34,10 +41,10 @@ def yield_between_ticks() -> None:
 
 
 class InlineWorkerPool(WorkerPool):
-    """A pool with the same limits, whose workers start no process."""
+    """A `WorkerPool` whose workers run their tasks in the caller's thread instead of a process."""
 
     def prepare(self) -> None:
-        """Do nothing: a worker is there at once."""
+        """Do nothing, because inline workers have no process to start in advance."""
 
     def start(
         self,
@@ -46,7 +53,11 @@ class InlineWorkerPool(WorkerPool):
         wanted: Callable[[], bool] = always_wanted,
         for_guest: bool = False,
     ) -> Worker:
-        """Let the grading of a node wait for its checks: both reset its module and mute it."""
+        """Return a worker like `WorkerPool.start`, but count "standings" tasks as "checks".
+
+        Grading a node and checking it must not overlap, because both reset the node's module and
+        silence its output.
+        """
         shared = "checks" if kind_name == "standings" else kind_name
         return super().start(shared, topic, wanted, for_guest)
 
@@ -72,7 +83,9 @@ class _InlineWorker(Worker):
             _before_tick.set(yield_now if task.kind in _UNYIELDING else None)
             try:
                 for result in task.results(self._context.with_yield(yield_now)):
-                    yield decode_result(task, bytearray(encode_result(result)))  # a copy, as ever
+                    # Encode and decode the result, so that the caller gets a copy, as from a
+                    # process.
+                    yield decode_result(task, bytearray(encode_result(result)))
                     yield_now()
             finally:
                 _before_tick.set(None)
