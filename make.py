@@ -152,13 +152,13 @@ def check_wheels() -> None:
 
 def check_place(environment: Path) -> None:
     """Exit with an error if a virtual environment was moved or copied, or its Python is gone."""
-    notes = environment / "pyvenv.cfg"
-    text = notes.read_text(encoding="utf-8") if notes.exists() else ""
+    config = environment / "pyvenv.cfg"
+    text = config.read_text(encoding="utf-8") if config.exists() else ""
     name = environment.relative_to(ROOT)
-    for place in re.findall(r"(?m)^command = .* -m venv (?:--\S+ )*(.+)$", text):
-        if not (os.path.exists(place) and environment.samefile(place)):
+    for created_at in re.findall(r"(?m)^command = .* -m venv (?:--\S+ )*(.+)$", text):
+        if not (os.path.exists(created_at) and environment.samefile(created_at)):
             refuse(
-                f"{name} was made as {place}, in another folder or by another system; "
+                f"{name} was made as {created_at}, in another folder or by another system; "
                 f"delete {name} and try again."
             )
     for home in re.findall(r"(?m)^home = (.+)$", text):
@@ -307,7 +307,7 @@ def as_in_a_shell(text: str) -> "list[str]":
     """
     words = shlex.shlex(text, posix=True)
     words.whitespace_split, words.escape, words.commenters = True, "", ""
-    return [one for word in words for one in sorted(glob.glob(word)) or [word]]
+    return [match for word in words for match in sorted(glob.glob(word)) or [word]]
 
 
 def count_cores() -> int:
@@ -397,7 +397,7 @@ def main(words: "list[str]") -> None:
         elif word in TARGETS:
             targets.append(TARGETS[word])
         else:
-            known = [*TARGETS, *(f"{one}=..." for one in SETTINGS)]
+            known = [*TARGETS, *(f"{setting}=..." for setting in SETTINGS)]
             refuse(f"make.py takes {', '.join(known)}, but not {word}.")
     os.chdir(ROOT)
     os.environ["PATH"] = os.pathsep.join([str(folder_of(VENV, "scripts")), *os.get_exec_path()])

@@ -181,8 +181,8 @@ def print_results(results: BenchmarkResults) -> None:
         f"Python {machine.python}, numpy {machine.numpy}, {kernels}",
         markup=False,
     )
-    for one in results.missing:
-        console.print(f"Not measured: {one.name}: {one.why}", markup=False)
+    for skipped in results.missing:
+        console.print(f"Not measured: {skipped.name}: {skipped.why}", markup=False)
 
 
 def _table(title: str, figures: Sequence[Measurement]) -> Table:
@@ -192,10 +192,12 @@ def _table(title: str, figures: Sequence[Measurement]) -> Table:
     table.add_column("Lowest to highest", no_wrap=True)
     table.add_column("Target", no_wrap=True)
     table.add_column("Note")
-    for one in figures:
-        colour = {True: "green", False: "red", None: "default"}[one.met]
-        median = f"[{colour}]{number(one.median)} {one.unit}[/]"
-        spread = f"{number(one.low, 3)} to {number(one.high, 3)}" if one.repeats > 1 else "once"
-        target = f"[{colour}]{one.target or ''}[/]"
-        table.add_row(one.name, median, spread, target, escape(one.note))
+    for figure in figures:
+        colour = {True: "green", False: "red", None: "default"}[figure.met]
+        median = f"[{colour}]{number(figure.median)} {figure.unit}[/]"
+        spread = (
+            f"{number(figure.low, 3)} to {number(figure.high, 3)}" if figure.repeats > 1 else "once"
+        )
+        target = f"[{colour}]{figure.target or ''}[/]"
+        table.add_row(figure.name, median, spread, target, escape(figure.note))
     return table

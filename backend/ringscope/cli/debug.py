@@ -95,7 +95,7 @@ def debug(
     click.echo(_describe(stop))
     if at:
         click.echo(f"If that turn does not reach {at}, the run goes on to its end.")
-    if earlier := [one for one in recording.crashes if one.tick < stop.tick]:
+    if earlier := [crash for crash in recording.crashes if crash.tick < stop.tick]:
         click.echo(f"It stops first at the crash of tick {earlier[0].tick}; `continue` goes on.")
     if debugger == "none":
         click.echo(f"For VS Code, copy {shlex.quote(str(out / LAUNCH))} into the folder .vscode.")

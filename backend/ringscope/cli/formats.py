@@ -76,10 +76,10 @@ def print_what_to_mend(console: Console, causes: Sequence[ToMend], scope: str = 
     """
     if causes:
         console.print(f"[bold]What to mend{scope}[/]")
-    for number, one in enumerate(causes, start=1):
-        title = f"{number}. [bold]{_safe(one.cause.title)}[/]: {_safe(one.cost)}"
+    for number, fix in enumerate(causes, start=1):
+        title = f"{number}. [bold]{_safe(fix.cause.title)}[/]: {_safe(fix.cost)}"
         console.print(title, soft_wrap=True, emoji=False)
-        for line in one.lines():
+        for line in fix.lines():
             console.print(f"   {_safe(line)}", soft_wrap=True, emoji=False)
         console.print()
 
@@ -94,17 +94,20 @@ def _print_class(console: Console, grades: Sequence[GradedLogSet]) -> None:
     table.add_column("Lost points in")
     for grade in grades:
         sections = (grade.sections.get(rubric) for rubric in rubrics)
-        points = ("-" if one is None else _coloured(one.total, one.max) for one in sections)
+        points = (
+            "-" if section is None else _coloured(section.total, section.max)
+            for section in sections
+        )
         table.add_row(_safe(grade.path), grade.kind or "?", *points, _safe(outcome(grade)))
     console.print(table)
     for points_of_kind in summarize_class(grades):
         title = f"[bold]{points_of_kind.title}[/]"
         console.print(f"\n{title}: {points_of_kind.statistics}", soft_wrap=True)
-        highest = max(one.sets for one in points_of_kind.bins)
-        for one in points_of_kind.bins:
-            label = str(one.low) if one.high <= one.low else f"{one.low}-{one.high}"
-            bar = "█" * round(40 * one.sets / highest)
-            console.print(f"  {label:>6} {one.sets:>4} {bar}".rstrip())
+        highest = max(bucket.sets for bucket in points_of_kind.bins)
+        for bucket in points_of_kind.bins:
+            label = str(bucket.low) if bucket.high <= bucket.low else f"{bucket.low}-{bucket.high}"
+            bar = "█" * round(40 * bucket.sets / highest)
+            console.print(f"  {label:>6} {bucket.sets:>4} {bar}".rstrip())
         for lost in points_of_kind.lost[:8]:
             where = f"{lost.sets} of {lost.of}: {lost.title}"
             console.print(f"  {lost.check} lost points in {where}", soft_wrap=True)

@@ -71,8 +71,8 @@ def grade(
         raise click.UsageError("give either --seed or --seeds, not both")
     with advice_if_unbuilt(is_shown=not as_json):
         load(names, examined=False, reviewed=True)
-    runs = [one for name in names for one in runs_to_grade(name)]
-    scenarios = [one.scenario for one in runs]
+    runs = [run for name in names for run in runs_to_grade(name)]
+    scenarios = [run.scenario for run in runs]
     if seed is None and seeds is None:
         seed = common_seed(scenarios)
     chosen = number_range(str(seed) if seeds is None else seeds)
@@ -149,16 +149,16 @@ def _print_text(
     scenarios = [run.scenario for run in runs]
     by_source = {standing.source: standing for standing in standings}
     for code in dict.fromkeys(scenario.code for scenario in scenarios if scenario.code):
-        own = [run for run in runs if run.scenario.code is code]
-        print_advice(by_source.get(own[0].scenario.capabilities.words.source), own)
+        code_runs = [run for run in runs if run.scenario.code is code]
+        print_advice(by_source.get(code_runs[0].scenario.capabilities.words.source), code_runs)
     if shows_table and len(reports) == 1:
         print_report(reports[0])
     elif shows_table:
         print_summary(reports)
     print_scenarios(scenarios, reports, live_report, any(standing.next for standing in standings))
     if len(reports) > 1 and verdict_of(reports) != "passed":
-        again = replace(names[0], seed=worst_of(reports).seed).command("grade", others=names[1:])
-        click.echo(f"See it again: {again}")
+        command = replace(names[0], seed=worst_of(reports).seed).command("grade", others=names[1:])
+        click.echo(f"See it again: {command}")
     print_verdict(reports, standings)
 
 
@@ -212,9 +212,9 @@ def common_seed(scenarios: "Sequence[Scenario]") -> int:
     """Return the seed that all scenarios share. Raises `BadInput` if their seeds differ."""
     seeds = {scenario.seed: scenario.name for scenario in scenarios}
     if len(seeds) > 1:
-        (one, first), (other, second) = list(seeds.items())[:2]
+        (first_seed, first), (second_seed, second) = list(seeds.items())[:2]
         raise BadInput(
-            f"{first}.conf has seed {one} and {second}.conf has seed {other}; "
+            f"{first}.conf has seed {first_seed} and {second}.conf has seed {second_seed}; "
             "say which one to grade with --seed"
         )
     return next(iter(seeds))
@@ -258,7 +258,7 @@ def grade_seeds(
     batch = max(1, min(4, len(seeds) // (4 * processes)))
     grade_one = partial(grade_seed, tuple(scenarios))
     has_idle_cores = processes == 1 and jobs != 1 and not dask
-    if has_idle_cores and all(one.capabilities.is_remote for one in scenarios):
+    if has_idle_cores and all(scenario.capabilities.is_remote for scenario in scenarios):
         from ringscope.grader import grade_at_once
 
         grade_one = partial(grade_at_once, scenarios)
@@ -324,9 +324,9 @@ def advice_if_unbuilt(is_shown: bool) -> Iterator[None]:
         from ringscope.nodes.cpp.compiler_errors import BuildError
 
         if is_shown and isinstance(error, BuildError) and error.errors:
-            place = f"{error.errors[0].file}:{error.errors[0].line}"
+            location = f"{error.errors[0].file}:{error.errors[0].line}"
             click.secho(f"{error.name}/ does not build, so it has no points yet.", bold=True)
-            click.echo(escape_unprintable(f"Mend next: The first error below ({place})") + "\n")
+            click.echo(escape_unprintable(f"Mend next: The first error below ({location})") + "\n")
         raise
 
 

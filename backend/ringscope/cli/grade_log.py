@@ -103,7 +103,7 @@ def grade_log(
         if scenario is not None:
             grader.scenario_assignment(scenario)
         found = grader.find_log_class(paths, scenario, roster, corrections)
-        kinds = [one for one in TESTS if kind in (one, "both")]
+        kinds = [assignment for assignment in TESTS if kind in (assignment, "both")]
         choices = staff_choices(kinds, columns, found.roster, corrections)
         students = [log_set.student for log_set in found.sets]
         if form in grader.IMPORTERS:
@@ -175,7 +175,7 @@ def _report(
 
 def shares(found: "Sequence[LogSet]", jobs: int) -> tuple[int, int]:
     """Return the number of processes (at most `jobs`) and the batch size for grading these logs."""
-    size = sum(one.size for one in found)
+    size = sum(log_set.size for log_set in found)
     if len(found) < 2 or (len(found) < WORTH_PROCESSES and size < WORTH_PROCESSES_BYTES):
         return 1, 1
     return min(jobs, len(found)), max(1, min(8, len(found) // (8 * jobs)))
@@ -208,15 +208,15 @@ def _destination(form: str, out: Path | None, may_be_many: bool) -> "Save":
     if not file.parent.is_dir():
         raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), str(file))
     check_output(file, form)
-    special = file.exists() and not file.is_file()  # An example is /dev/stdout.
-    place = file if special else file.with_name(f"{file.name}.{os.getpid()}.unfinished")
+    is_special = file.exists() and not file.is_file()  # An example is /dev/stdout.
+    target = file if is_special else file.with_name(f"{file.name}.{os.getpid()}.unfinished")
 
     def write_file(grades: "Iterable[GradedLogSet]", write: "Writer") -> None:
         # Write to a temporary file first, because the output may be an input log or an older
         # report.
-        with open(place, "w", encoding="utf-8", newline="\n") as stream:
+        with open(target, "w", encoding="utf-8", newline="\n") as stream:
             write(grades, stream)
-        if not special:
-            move_over(place, file)
+        if not is_special:
+            move_over(target, file)
 
     return write_file

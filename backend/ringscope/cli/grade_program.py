@@ -124,10 +124,14 @@ def _batch_options(
     if read_staff_mp1(staff_mp1) and _assignments(kind, rest["skeleton"]) == ["mp1"]:
         raise BadInput("--staff-mp1 is for the stores of MP2, and only MP1 is graded; leave it out")
     options = BatchOptions.of(None if kind in ("auto", "both") else kind, keep=keep, **rest)
-    own = read_own_tests(tests) if tests else OwnTests()
-    secrets = [tests, *(tests.parent / test.conf for test in own.test)] if tests else []
+    course_tests = read_own_tests(tests) if tests else OwnTests()
+    secrets = [tests, *(tests.parent / test.conf for test in course_tests.test)] if tests else []
     return options._replace(
-        counted=count, edition=edition, tests=own, secrets=tuple(secrets), staff_mp1=staff_mp1
+        counted=count,
+        edition=edition,
+        tests=course_tests,
+        secrets=tuple(secrets),
+        staff_mp1=staff_mp1,
     )
 
 
@@ -136,7 +140,7 @@ def _assignments(kind: Any, skeleton: Path | None) -> "list[Assignment]":
     from ringscope.grader import read_skeleton
 
     if kind == "auto":
-        return [one for one in read_skeleton(skeleton) if one]
+        return [assignment for assignment in read_skeleton(skeleton) if assignment]
     if kind == "both" and [*read_skeleton(skeleton)] in (["mp1"], ["mp2"]):
         raise BadInput("--kind both needs a --skeleton with a folder for each assignment")
     return ["mp1", "mp2"] if kind == "both" else [kind]
@@ -237,7 +241,7 @@ def grade_program(
         found = find_class(folders, options.skeleton, student, language, roster)
         submissions, students = found.submissions, found.students
         if form in IMPORTERS:
-            people = (who for one in submissions for who in one.student.people)
+            people = (who for submission in submissions for who in submission.student.people)
             check_importable(people, form, found.roster)
         if form in _OF_ONE and students > 1:
             raise BadInput(
@@ -278,7 +282,7 @@ def _check_kept_logs(submissions: "Sequence[Submission]", options: "BatchOptions
     if options.keep is not None:
         options.keep.mkdir(parents=True, exist_ok=True)
         scenarios = [*COURSE_SCENARIOS, *(test.name for test in options.tests.test)]
-        names = [one.name for one in submissions]
+        names = [submission.name for submission in submissions]
         if options.staff_mp1:
             names += [name_with_staff_mp1(name) for name in names]
         for name, scenario in product(names, scenarios):
@@ -382,24 +386,26 @@ def autograder(context: click.Context, /, platform: str, out: Path, **rules: Any
     from ringscope.grader import PLATFORMS, autograder_zip, read_skeleton, read_staff_mp1
 
     check_output(out, "autograder")
-    place = PLATFORMS[platform]
+    target = PLATFORMS[platform]
     passed_on = sorted(rules.keys() - {"skeleton", "staff_mp1", "tests"})
     with _refusing():
         options = _batch_options(**{name: rules[name] for name in rules.keys() - {"language"}})
         kinds = _assignments(rules["kind"], options.skeleton)
         if context.get_parameter_source("seconds") is ParameterSource.DEFAULT:
-            rules["seconds"] = place.time_per_run(options, kinds or ["mp1", "mp2"])
-        words = [f"--{'time' if name == 'seconds' else name}={rules[name]}" for name in passed_on]
+            rules["seconds"] = target.time_per_run(options, kinds or ["mp1", "mp2"])
+        arguments = [
+            f"--{'time' if name == 'seconds' else name}={rules[name]}" for name in passed_on
+        ]
         skeleton, staff_mp1 = read_skeleton(options.skeleton), read_staff_mp1(options.staff_mp1)
-        out.write_bytes(autograder_zip(place, words, skeleton, options.tests, staff_mp1))
-    click.echo(f"Wrote {out}. {place.next_step}")
+        out.write_bytes(autograder_zip(target, arguments, skeleton, options.tests, staff_mp1))
+    click.echo(f"Wrote {out}. {target.next_step}")
     if not kinds:
         click.echo("A student may solve either assignment; --kind names the one that counts.")
     if options.skeleton is None:
         click.echo("Students hand in their whole folder; --skeleton fixes the framework's files.")
-    elif place.is_public:
+    elif target.is_public:
         click.echo("Students can read the skeleton, so it must hold no solution.")
-    if staff_mp1 and place.is_public:
+    if staff_mp1 and target.is_public:
         click.secho(
             "Warning: students can read the staff's MP1 in this package. Unless you mean to "
             "publish it, leave out --staff-mp1 here, and give it to grade-program for the final "

@@ -99,19 +99,19 @@ def print_scenarios(
     sections = [sections_by_scenario(scenarios, report) for report in reports]
     live_sections, printed = sections_by_scenario(scenarios, live_report), set[str]()
     for index, scenario in enumerate(scenarios):
-        own = [
+        scenario_reports = [
             _of_scenario(scenario, report, row[index], is_first=index == 0)
             for report, row in zip(reports, sections, strict=True)
         ]
-        worst, result = worst_of(own), verdict_of(own)
+        worst, result = worst_of(scenario_reports), verdict_of(scenario_reports)
         points = f"{worst.mp1.total}/{worst.mp1.max}" if worst.mp1.checks else "-"
-        if len(own) == 1 and sections[0][index] != live_sections[index]:
+        if len(scenario_reports) == 1 and sections[0][index] != live_sections[index]:
             ending = f"with the course's driver; {live_sections[index].total} with Ringscope's"
-        elif len(own) == 1:
+        elif len(scenario_reports) == 1:
             ending = f"seed {worst.seed}, run {run_id(scenario, worst.seed)}"
         else:
-            passed = sum(verdict_of([report]) == "passed" for report in own)
-            ending = f"seeds that pass: {Rate(passed, len(own))}"
+            passed = sum(verdict_of([report]) == "passed" for report in scenario_reports)
+            ending = f"seeds that pass: {Rate(passed, len(scenario_reports))}"
             ending += "" if result == "passed" else f"; worst seed {worst.seed}"
         word = click.style(f"{result:6}", fg="green" if result == "passed" else "red")
         click.echo(f"{escape_unprintable(scenario.name):{width}}  {points:>5}  {word}  {ending}")

@@ -124,9 +124,9 @@ def refuse_options(reason: str, *names: str) -> None:
     option keep working.
     """
     context = click.get_current_context()
-    for one in context.command.params:
-        if one.name in names and context.get_parameter_source(one.name) is _GIVEN:
-            raise BadInput(f"{reason}; leave out {one.opts[0]}")
+    for param in context.command.params:
+        if param.name in names and context.get_parameter_source(param.name) is _GIVEN:
+            raise BadInput(f"{reason}; leave out {param.opts[0]}")
 
 
 def _warn_of_ignored_options(reason: str, *names: str) -> None:
@@ -162,9 +162,11 @@ class Command(ReadingCommand):
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write the options in `EVERYDAY` first, and the rest under "More options"."""
-        options = (one for one in self.get_params(ctx) if isinstance(one, click.Option))
-        rows = {one.opts[0]: row for one in options if (row := one.get_help_record(ctx))}
-        everyday = (flag for some in EVERYDAY.values() for flag in some.get(str(self.name), ()))
+        options = (param for param in self.get_params(ctx) if isinstance(param, click.Option))
+        rows = {option.opts[0]: row for option in options if (row := option.get_help_record(ctx))}
+        everyday = (
+            flag for commands in EVERYDAY.values() for flag in commands.get(str(self.name), ())
+        )
         first = [*map(rows.pop, everyday)]
         others = [*rows.values()]
         sections = {"Options": first, "More options": others} if first else {"Options": others}
@@ -196,11 +198,13 @@ class LazyGroup(click.Group):
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write the list of commands for `--help`, without importing them."""
-        width = max(len(name) for some in EVERYDAY.values() for name in some)
-        for purpose, some in EVERYDAY.items():
+        width = max(len(name) for section in EVERYDAY.values() for name in section)
+        for purpose, section in EVERYDAY.items():
             with formatter.section(purpose):
-                formatter.write_dl([(name.ljust(width), COMMANDS[name][1]) for name in some])
-        others = (name for name in COMMANDS if all(name not in one for one in EVERYDAY.values()))
+                formatter.write_dl([(name.ljust(width), COMMANDS[name][1]) for name in section])
+        others = (
+            name for name in COMMANDS if all(name not in commands for commands in EVERYDAY.values())
+        )
         with formatter.section("More commands, each with its --help"):
             formatter.write_text(", ".join(others))
 

@@ -264,13 +264,17 @@ def _table(tried: "SearchProgress") -> Table:
     table.add_column("Faults", footer="all", no_wrap=True)
     table.add_column("Tried", footer=f"{tried.schedules.total():,}", justify="right")
     for name in properties:
-        total = sum(len(which) for (_, one), which in tried.broken.items() if one == name)
+        total = sum(
+            len(schedule_numbers)
+            for (_, prop), schedule_numbers in tried.broken.items()
+            if prop == name
+        )
         table.add_column(f"Broke {name}", footer=f"{total:,}", justify="right")
     if properties:
         table.add_column("First")
     for faults, count in tried.schedules.items():
-        which = [tried.broken.get((faults, name), ()) for name in properties]
-        first = min((numbers[0] for numbers in which if numbers), default="")
-        counts = (str(len(numbers) or "") for numbers in which)
+        schedule_numbers = [tried.broken.get((faults, name), ()) for name in properties]
+        first = min((numbers[0] for numbers in schedule_numbers if numbers), default="")
+        counts = (str(len(numbers) or "") for numbers in schedule_numbers)
         table.add_row(escape(faults), f"{count:,}", *counts, *([str(first)] if properties else []))
     return table

@@ -42,12 +42,12 @@ def new(name: str, file: Path | None, example: bool) -> None:
     return _write(file, source.read_bytes(), f"name another file after {name}")
 
 
-def _write(file: Path, content: bytes, cure: str) -> None:
+def _write(file: Path, content: bytes, suggested_fix: str) -> None:
     try:
         with file.open("xb") as written:
             written.write(content)
     except FileExistsError:
-        raise BadInput(f"{file} exists already; {cure}") from None
+        raise BadInput(f"{file} exists already; {suggested_fix}") from None
     click.echo(f"Wrote {file}. See it anew at each save: ringscope serve {command_line([file])}")
 
 
@@ -66,12 +66,12 @@ def _describe_program(folder: Path | None) -> None:
 
     if folder is None or not folder.is_dir():
         raise BadInput("name the folder of your program, as in: ringscope new program mp2")
-    place = folder.resolve()
+    resolved = folder.resolve()
     # Inside the folder, a file with the folder's name may belong to the program, so we add
     # "-peers".
-    file = Path(f"{place.name}{'-peers' * Path.cwd().is_relative_to(place)}.py")
-    text, guesses = guess_class(place, Path(os.path.relpath(place)).as_posix())
+    file = Path(f"{resolved.name}{'-peers' * Path.cwd().is_relative_to(resolved)}.py")
+    text, guesses = guess_class(resolved, Path(os.path.relpath(resolved)).as_posix())
     _write(file, text.encode(), "edit it, or remove it first")
     click.echo("Check what was guessed:")
-    for one in guesses:
-        click.echo(f"  {one.name} = {one.value}  # {one.reason}")
+    for guess in guesses:
+        click.echo(f"  {guess.name} = {guess.value}  # {guess.reason}")

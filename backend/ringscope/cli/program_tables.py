@@ -43,7 +43,9 @@ def print_summary(book: "GradeBook", file: TextIO) -> None:
     if more := book.similar[_PAIRS:]:
         console.print(f"The HTML report has {pluralize(len(more), 'more similar pair')}.")
     console.print(book.rules)
-    words = "; ".join(f"{what}: {how}" for what, how in book.grades[0].protections.items())
+    words = "; ".join(
+        f"{protection}: {method}" for protection, method in book.grades[0].protections.items()
+    )
     console.print(f"Kept apart. {escape(words)}. No protection from an attacker.")
 
 
@@ -67,10 +69,14 @@ def print_grade(grade: "ProgramGrade", file: TextIO, in_detail: bool) -> None:
     print_what_to_mend(console, what_to_mend(grade.checks))
     if grade.scenarios:  # There are no scenarios if the student handed in logs.
         console.print(_scenario_table(grade.scenarios))
-        console.print(_check_table([check for one in grade.scenarios for check in one.checks]))
-    for one in grade.scenarios:
-        if one.said:
-            console.print(f"  last words in the worst run of {one.name}: {escape(one.said[-1])}")
+        console.print(
+            _check_table([check for scenario in grade.scenarios for check in scenario.checks])
+        )
+    for scenario in grade.scenarios:
+        if scenario.said:
+            console.print(
+                f"  last words in the worst run of {scenario.name}: {escape(scenario.said[-1])}"
+            )
     for line in grade.notes:
         console.print(f"  {escape(escape_unprintable(line))}", soft_wrap=True)
     console.print()
@@ -90,11 +96,11 @@ def _verdict(grade: "ProgramGrade") -> str:
 
 def _scenario_table(scenarios: "Sequence[ScenarioRates]") -> Table:
     table = Table("Scenario", "Runs", "Points", "Ended with", "Different logs", "Seconds")
-    for one in scenarios:
-        ended = ", ".join(f"{how} ({times}×)" for how, times in one.ended.items())
-        points = f"{_spread(one.points)} of {one.max}"
-        logs, seconds = str(one.distinct_logs), _spread(one.seconds)
-        table.add_row(one.name, str(one.runs), points, escape(ended), logs, seconds)
+    for scenario in scenarios:
+        ended = ", ".join(f"{how} ({times}×)" for how, times in scenario.ended.items())
+        points = f"{_spread(scenario.points)} of {scenario.max}"
+        logs, seconds = str(scenario.distinct_logs), _spread(scenario.seconds)
+        table.add_row(scenario.name, str(scenario.runs), points, escape(ended), logs, seconds)
     return table
 
 
@@ -112,7 +118,7 @@ def _check_table(checks: "Sequence[CheckRate]") -> Table:
 def _show_class(console: Console, grades: "Sequence[ProgramGrade]") -> None:
     table = Table("Submission", "Verdict", "Points", "Lucky or failed checks", title="All")
     for grade in grades:
-        checks = [c for one in grade.scenarios for c in one.checks if c.verdict != "pass"]
+        checks = [c for scenario in grade.scenarios for c in scenario.checks if c.verdict != "pass"]
         shown = ", ".join(f"{c.id} ({c.passed}/{c.runs})" for c in checks)
         colour = COLOURS[grade.verdict]
         verdict: str = grade.verdict if grade.built else "not built"

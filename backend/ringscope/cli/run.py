@@ -132,17 +132,17 @@ def run(
     announce(scenarios)
     print_standings(names, err=in_json)
     judged, has_errors = [], False
-    for inputs in (one.inputs for one in names):
-        scenario, used, which = inputs.scenario, inputs.seed, inputs.run_id
+    for inputs in (name.inputs for name in names):
+        scenario, seed, run_id = inputs.scenario, inputs.seed, inputs.run_id
         folder = out / scenario.name
         click.echo(
-            f"{scenario.name}: seed {used}, run {which}, writing to {folder}{os.sep}", err=in_json
+            f"{scenario.name}: seed {seed}, run {run_id}, writing to {folder}{os.sep}", err=in_json
         )
         errors, seen, tick_ms = NodeErrors(), Observations(), scenario.capabilities.tick_ms
         monitor, judges = None, list["EventObserver"]()
         # Import the properties only if needed, because that takes a tenth of the time of a short
         # run.
-        if properties or scenario.code or _may_need_remark(scenario, used):
+        if properties or scenario.code or _may_need_remark(scenario, seed):
             from ringscope.history import properties as checks
 
             monitor, judges = checks.new_monitor(scenario)
@@ -152,22 +152,22 @@ def run(
             judges += (judge := RunJudge(inputs)).observers
         with late_progress(scenario.name, scenario.ticks) as advance:
             observers: list[EventObserver] = [TickCounter(advance), errors, seen, *judges]
-            write_run(scenario, used, folder, observers, recorded)
-        check_played(scenario, used)
+            write_run(scenario, seed, folder, observers, recorded)
+        check_played(scenario, seed)
         for first, peers in seen.all:
             who = f"{capitalize(name_peers(sorted(peers)))}, from tick {first.tick}"
             click.secho(f"{with_seconds(who, tick_ms)}: {first.text}", fg="yellow", err=True)
         if errors.events:
             has_errors = True
             click.secho(with_seconds(errors.text, tick_ms), fg="red", err=True)
-        for silent in (
+        for violation in (
             checks.violated_liveness(monitor.changes) if monitor and not properties else ()
         ):
             # Other liveness conditions do not fail the command, as an unfinished skeleton violates
             # them.
-            has_errors |= silent.name == "eventually"
+            has_errors |= violation.name == "eventually"
             click.secho(
-                f"{silent.name.capitalize()} is violated. {silent.text}", fg="red", err=True
+                f"{violation.name.capitalize()} is violated. {violation.text}", fg="red", err=True
             )
         for remark in checks.summarize_properties(monitor.changes) if monitor else ():
             if not properties and remark.name in ("assumptions", "faults"):
@@ -176,19 +176,21 @@ def run(
             if change.name == "eventually" and change.advice:
                 click.secho(f"Warning: {change.advice}", fg="yellow", err=True)
                 break
-        short = [one for one in monitor.changes if one.needed_timeout] if monitor else []
-        if short and not properties:
-            click.secho(short[-1].advice, fg="yellow", err=True)
+        short_timeouts = (
+            [change for change in monitor.changes if change.needed_timeout] if monitor else []
+        )
+        if short_timeouts and not properties:
+            click.secho(short_timeouts[-1].advice, fg="yellow", err=True)
         if monitor and properties:
             found = checks.summarize_properties(monitor.changes)
-            judged.append(JudgedRun(scenario.name, used, which, found, judge.verdict(found)))
+            judged.append(JudgedRun(scenario.name, seed, run_id, found, judge.verdict(found)))
     if in_json:
         click.echo(msgspec.json.format(msgspec.json.encode(judged)))
     elif judged:
-        for one in judged:
-            console_on(sys.stdout).print(_table(one))
-            click.echo(one.verdict.summary)
-            _say_if_points_decide([one])
+        for result in judged:
+            console_on(sys.stdout).print(_table(result))
+            click.echo(result.verdict.summary)
+            _say_if_points_decide([result])
     if has_errors:
         context.exit(FAILED)
     if judged:
@@ -207,16 +209,16 @@ def _may_need_remark(scenario: "Scenario", seed: int) -> bool:
 
     joined = scenario.start_tick(scenario.peers) + _JOIN_TICKS
     return (
-        any(isinstance(one, Fault) or one.tick < joined for one in scenario.timeline)
+        any(isinstance(action, Fault) or action.tick < joined for action in scenario.timeline)
         or (scenario.has_course_schedule and bool(scenario.timeline))
         or (scenario.drop_messages and not scenario.drop_probability)
-        or any(one.tick >= scenario.ticks for one in course_timeline(scenario, seed))
+        or any(action.tick >= scenario.ticks for action in course_timeline(scenario, seed))
         or scenario.operation_timeout < ScenarioSettings.operation_timeout
     )
 
 
 def _of_properties(runs: Sequence[JudgedRun]) -> GradingVerdict:
-    return worst_outcome(one.verdict.of_properties for one in runs)
+    return worst_outcome(run.verdict.of_properties for run in runs)
 
 
 def _say_if_points_decide(runs: Sequence[JudgedRun]) -> None:
@@ -224,11 +226,14 @@ def _say_if_points_decide(runs: Sequence[JudgedRun]) -> None:
 
     The exit code depends only on the properties, which would otherwise be surprising.
     """
-    whole, alone = worst_outcome(one.verdict.outcome for one in runs), _of_properties(runs)
-    if whole != alone:
+    overall, of_properties = (
+        worst_outcome(run.verdict.outcome for run in runs),
+        _of_properties(runs),
+    )
+    if overall != of_properties:
         click.echo(
-            f"By the course's test the verdict is {whole}. The exit code of --properties is that "
-            f"of the properties alone: {alone}."
+            f"By the course's test the verdict is {overall}. The exit code of --properties is that "
+            f"of the properties alone: {of_properties}."
         )
 
 
@@ -252,11 +257,11 @@ def judge_seeds(
             runs: list[JudgedRun] = []
             try:
                 with progress(scenario.name, len(seeds)) as advance:
-                    for one in map_parallel(partial(judge_seed, scenario), seeds, executor, 4):
+                    for result in map_parallel(partial(judge_seed, scenario), seeds, executor, 4):
                         advance()
-                        runs.append(one)
+                        runs.append(result)
                         if in_json:
-                            click.echo(msgspec.json.encode(one))
+                            click.echo(msgspec.json.encode(result))
             finally:  # Print the finished runs even after Ctrl-C.
                 if runs and not in_json:
                     _print_summary(scenario.name, runs)
@@ -279,8 +284,8 @@ def judge_seed(scenario: "Scenario", seed: int) -> JudgedRun:
 
 def violated(run: JudgedRun) -> "list[PropertySummary]":
     """Return the properties that are violated at the end, ordered by their first violation."""
-    found = [one for one in run.properties if not one.kept]
-    return sorted(found, key=lambda one: one.violated_at or 0)
+    found = [prop for prop in run.properties if not prop.kept]
+    return sorted(found, key=lambda prop: prop.violated_at or 0)
 
 
 def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
@@ -297,26 +302,26 @@ def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
     table.add_column("First violation")
     columns: dict[str, list[tuple[int, PropertySummary]]] = {}
     for run in runs:
-        for one in run.properties:
-            columns.setdefault(one.name, []).append((run.seed, one))
+        for prop in run.properties:
+            columns.setdefault(prop.name, []).append((run.seed, prop))
     for title, column in columns.items():
-        checked = [one for _, one in column if not one.is_unchecked]
+        checked = [prop for _, prop in column if not prop.is_unchecked]
         if not checked:
-            seed, one = column[0]
+            seed, prop = column[0]
             table.add_row(
-                title, f"{one.status} in {len(column)}", escape(f"seed {seed}: {one.text}")
+                title, f"{prop.status} in {len(column)}", escape(f"seed {seed}: {prop.text}")
             )
             continue
-        lost = [(seed, one) for seed, one in column if not one.kept]
+        lost = [(seed, prop) for seed, prop in column if not prop.kept]
         rate = Rate(len(checked) - len(lost), len(checked))
-        colour, what = ("red", f"seed {lost[0][0]}: {lost[0][1].text}") if lost else ("green", "")
-        if not lost and (undecided := sum(one.standing == "open" for one in checked)):
-            colour, what = "yellow", f"none, but it is open at the end of {undecided} of them"
+        colour, detail = ("red", f"seed {lost[0][0]}: {lost[0][1].text}") if lost else ("green", "")
+        if not lost and (undecided := sum(prop.standing == "open" for prop in checked)):
+            colour, detail = "yellow", f"none, but it is open at the end of {undecided} of them"
         if others := len(column) - len(checked):
-            what = f"{what or 'none'} (not checked in {others} more)"
+            detail = f"{detail or 'none'} (not checked in {others} more)"
         if unchanged := [c for c in checked[0].unchanged if all(c in o.unchanged for o in checked)]:
-            what = f"{what or 'none'} (never at stake: {quoted(unchanged)})"
-        table.add_row(title, f"[{colour}]{rate}[/]", escape(what))
+            detail = f"{detail or 'none'} (never at stake: {quoted(unchanged)})"
+        table.add_row(title, f"[{colour}]{rate}[/]", escape(detail))
     console.print(table)
 
 
@@ -324,10 +329,10 @@ def _print_worst(name: "RunName", runs: Sequence[JudgedRun]) -> None:
     """Print the seed with the worst outcome and a command to repeat it, unless all runs passed."""
     if (outcome := _of_properties(runs)) == "passed":
         return
-    alike = (one for one in runs if one.verdict.of_properties == outcome)
+    alike = (run for run in runs if run.verdict.of_properties == outcome)
     worst = max(alike, key=lambda run: len(violated(run)))
     if found := violated(worst):
-        click.echo(f"Worst seed: {worst.seed} violates {', '.join(one.name for one in found)}")
+        click.echo(f"Worst seed: {worst.seed} violates {', '.join(prop.name for prop in found)}")
         click.echo(found[0].text)
     else:
         click.echo(f"Worst seed: {worst.seed} leaves its properties undecided")
@@ -361,10 +366,10 @@ def _table(judged: JudgedRun) -> "Table":
     table.add_column("First violated", justify="right", no_wrap=True)
     table.add_column("What is so")
     colours = {"holds": "green", "open": "yellow", "violated": "red"}
-    for one in judged.properties:
-        tick = "never" if one.violated_at is None else f"tick {one.violated_at}"
-        colour = "default" if one.is_unchecked else colours[one.standing]
-        table.add_row(one.name, f"[{colour}]{one.status}[/]", tick, escape(one.text_with_count))
+    for prop in judged.properties:
+        tick = "never" if prop.violated_at is None else f"tick {prop.violated_at}"
+        colour = "default" if prop.is_unchecked else colours[prop.standing]
+        table.add_row(prop.name, f"[{colour}]{prop.status}[/]", tick, escape(prop.text_with_count))
     return table
 
 
@@ -386,7 +391,7 @@ def verify(context: click.Context, name: "RunName") -> None:
     from ringscope.simulation.examination import ADVICE
 
     say_what_was_taken(name.files)
-    scenario, used = name.scenario, name.inputs.seed
+    scenario, seed = name.scenario, name.inputs.seed
     announce([scenario], at_once=2)
     difference = find_nondeterminism(scenario, THOROUGH_TURNS)
     if difference is None:
@@ -400,9 +405,9 @@ def verify(context: click.Context, name: "RunName") -> None:
         if difference and scenario.code:
             difference += f"; {ADVICE}"
     if difference is None:
-        click.echo(f"{scenario.name}, seed {used}: both runs are the same, byte by byte")
+        click.echo(f"{scenario.name}, seed {seed}: both runs are the same, byte by byte")
         return
-    click.secho(f"{scenario.name}, seed {used}: {difference}", fg="red")
+    click.secho(f"{scenario.name}, seed {seed}: {difference}", fg="red")
     context.exit(FAILED)
 
 
@@ -429,12 +434,12 @@ def run_twice(name: "RunName", scratch: Path) -> list[Path]:
     ]
     try:
         for child, folder in zip(children, folders, strict=True):
-            _, complaint = child.communicate()
+            _, stderr = child.communicate()
             # The logs are written even if a node raised an error.
             is_complete = any(folder.glob("*/msgcount.log"))
             if child.returncode != PASSED and not is_complete:
-                said = complaint.decode(errors="replace").strip() or "no reason given"
-                raise BadInput(f"{name.scenario.name} could not be run: {said.splitlines()[-1]}")
+                message = stderr.decode(errors="replace").strip() or "no reason given"
+                raise BadInput(f"{name.scenario.name} could not be run: {message.splitlines()[-1]}")
     finally:
         for child in children:
             with child:  # This closes the child's pipe and waits for it to exit.
@@ -442,16 +447,16 @@ def run_twice(name: "RunName", scratch: Path) -> list[Path]:
     return folders
 
 
-def first_difference(one: Path, other: Path) -> str | None:
+def first_difference(left: Path, right: Path) -> str | None:
     """Describe the first line in which two output folders differ, or return None if they match.
 
     The files in `FILES` are compared in order, so the event recording comes before the logs.
     """
     for name in FILES:
-        whole = [(folder / name).read_bytes() for folder in (one, other)]
-        if whole[0] == whole[1]:
+        contents = [(folder / name).read_bytes() for folder in (left, right)]
+        if contents[0] == contents[1]:
             continue
-        lines = zip_longest(*(text.split(b"\n") for text in whole), fillvalue=b"")
+        lines = zip_longest(*(text.split(b"\n") for text in contents), fillvalue=b"")
         for number, (first, second) in enumerate(lines, start=1):
             if first != second:
                 event = _event(first or second) if name == "events.jsonl" else ""

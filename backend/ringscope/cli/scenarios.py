@@ -74,7 +74,7 @@ def takes_runs(
                 sources, node = [look_up(node)] if node else [*default()], None
             found = look_up(node) if node else None
             seed, rules = options.pop("seed") if has_seed else None, options.pop("rules", None)
-            names = [RunName(one, found, membership, seed, rules) for one in sources]
+            names = [RunName(source, found, membership, seed, rules) for source in sources]
             command(**options, **{"names": names} if several else {"name": names[0]})
 
         is_needed, metavar = default is None, "CONF..." if several else "CONF"
@@ -96,7 +96,9 @@ def each_assignment(confs: Sequence[str], membership: str | None) -> list[Named]
 
     If a built-in `membership` protocol replaces the student's MP1, only the MP2 folder is used.
     """
-    return [one for conf in confs for one in look_up(conf).each_assignment(not membership)]
+    return [
+        assignment for conf in confs for assignment in look_up(conf).each_assignment(not membership)
+    ]
 
 
 def say_what_was_taken(files: Iterable[Named]) -> None:
@@ -127,9 +129,9 @@ def load(
     from ringscope.simulation.run_name import RunName
 
     context = click.get_current_context(silent=True)
-    runs = [RunName.parse(one) if isinstance(one, str) else one for one in names]
-    say_what_was_taken(file for one in runs for file in one.files)
-    scenarios = [one.scenario for one in runs]
+    runs = [RunName.parse(name) if isinstance(name, str) else name for name in names]
+    say_what_was_taken(file for run in runs for file in run.files)
+    scenarios = [run.scenario for run in runs]
     for scenario in scenarios:
         for sentence in NotedText(scenario.text, scenario.notes).sentences(scenario.name):
             click.echo(sentence, err=True)
@@ -139,9 +141,11 @@ def load(
 
             notes = (folder / "deterministic" for folder in cache_folders(shared=True))
             check_determinism(scenario, next(notes, None))
-    for code, scenario in {one.code: one for one in reversed(scenarios) if one.code}.items():
-        if how := code.describe_build():
-            click.echo(how, err=True)
+    for code, scenario in {
+        scenario.code: scenario for scenario in reversed(scenarios) if scenario.code
+    }.items():
+        if build_description := code.describe_build():
+            click.echo(build_description, err=True)
             if context:
                 from concurrent.futures import ThreadPoolExecutor
 
@@ -169,9 +173,9 @@ def print_remarks(scenario: "Scenario", told: Collection[str] = ()) -> None:
 
     if (code := scenario.code) is None or not code.describe_build():
         return
-    for remark in (*code.warnings(), *code.obstacles()):
-        if not any(f"{place}: " in remark for place in told):
-            click.secho(remark, fg="yellow", err=True)
+    for warning in (*code.warnings(), *code.obstacles()):
+        if not any(f"{location}: " in warning for location in told):
+            click.secho(warning, fg="yellow", err=True)
     with suppress(ScenarioError):  # Skip the check if this machine cannot repeat the run.
         if finding := find_luck(scenario):
             click.secho(finding, fg="yellow", err=True)
@@ -194,13 +198,13 @@ def announce(scenarios: "Sequence[Scenario]", at_once: int = 1, graded: bool = F
     largest = max(scenarios, key=lambda scenario: scenario.peers)
     if largest.peers <= LARGE:
         return
-    needed, there = memory_of(largest, graded) * at_once, physical_memory()
+    needed, available = memory_of(largest, graded) * at_once, physical_memory()
     use = "the member lists and the log" if graded else "the member lists"
     if at_once > 1:
         use += f", in {at_once} processes together"
     need = f"about {needed / 1e9:.1f} GB of memory for {use}"
-    machine = "" if there is None else f"this machine has {there / 1e9:.1f} GB"
-    if there is not None and needed > there:
+    machine = "" if available is None else f"this machine has {available / 1e9:.1f} GB"
+    if available is not None and needed > available:
         fewer = " or --jobs" if at_once > 1 and graded else ""
         raise BadInput(
             f"{largest.name}: {largest.peers:,} peers need {need}, and {machine}; "

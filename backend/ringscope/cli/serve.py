@@ -146,7 +146,7 @@ def serve(
         embed_from=embed_from,
         instance=instance,
         play=demo,
-        files=[one.path for one in named],
+        files=[file.path for file in named],
         membership=membership,
         node_folders=nodes,
         log_format=log_format,

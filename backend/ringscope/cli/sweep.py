@@ -93,10 +93,10 @@ def sweep(
     [scenario] = load([name])
     jobs = jobs or usable_cores()
     announce([scenario], jobs)
-    chosen: list[type[Measure]] = [getattr(known, one) for one in measures]
+    chosen: list[type[Measure]] = [getattr(known, measure) for measure in measures]
     values: dict[str, list[str]] = {}
-    for field, some in (_values(one, scenario.settings) for one in varied):
-        values.setdefault(field, []).extend(some)
+    for field, choices in (_values(text, scenario.settings) for text in varied):
+        values.setdefault(field, []).extend(choices)
     for field in ("node", "membership"):
         if field in values:
             _warn_of_ignored_options(f"--vary sets the {field} of each run", field)

@@ -174,7 +174,7 @@ def why(
 
     answers: Iterable[object] = chain(
         map(explain_lost, [check] if check else []),
-        (one.answer(rerun) for one in queries),
+        (query.answer(rerun) for query in queries),
         explain_each(rerun, unsuccessful),
     )
     try:

@@ -135,16 +135,16 @@ class _Server:
         self._local = f"http://127.0.0.1:{port}"
         self.url = public_url or self._local
         command = python_command(__name__, str(port), public_url or "")
-        with TemporaryFile() as complaints:
+        with TemporaryFile() as stderr_file:
             self._process, self._held = start_connected(
-                command, stdout=subprocess.PIPE, stderr=complaints
+                command, stdout=subprocess.PIPE, stderr=stderr_file
             )
             assert self._process.stdout is not None
             folder = self._process.stdout.readline()
             if not self._process.stdout.readline():
                 self.stop()
-                complaints.seek(0)
-                raise RuntimeError(complaints.read().decode(errors="replace").strip())
+                stderr_file.seek(0)
+                raise RuntimeError(stderr_file.read().decode(errors="replace").strip())
         self._folder = json.loads(folder)
 
     def runs(self) -> bool:
@@ -172,15 +172,17 @@ class _Server:
             write_source(Path(self._folder, f"{code.name}.py"), source)
             text = with_value(text, "NODE", reference_of(code.name, source))
         run = {"text": text, "name": scenario.name, "seed": scenario.seed}
-        kind = {"Content-Type": "application/json"}
-        request = urllib.request.Request(f"{self._local}/api/runs", json.dumps(run).encode(), kind)
+        headers = {"Content-Type": "application/json"}
+        request = urllib.request.Request(
+            f"{self._local}/api/runs", json.dumps(run).encode(), headers
+        )
         # By default, urllib uses the proxy in `http_proxy`, even for 127.0.0.1.
-        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         try:
-            with direct.open(request) as answer:
+            with opener.open(request) as answer:
                 return f"/runs/{json.load(answer)['id']}"
         except HTTPError as refusal:
-            with refusal, direct.open(f"{self._local}/api/files") as answer:
+            with refusal, opener.open(f"{self._local}/api/files") as answer:
                 errors = {file["name"]: file["error"] for file in json.load(answer)["files"]}
                 reason = (code and errors.get(code.name)) or json.load(refusal)["detail"]
             raise ScenarioError(reason) from None

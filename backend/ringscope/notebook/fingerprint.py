@@ -70,12 +70,18 @@ class _Describer:
             case type() | FunctionType() if self._is_library(value.__module__):
                 return [value.__module__, value.__qualname__]
             case type():
-                own = [item for item in vars(value).items() if item[0] not in _IGNORED]
-                return [*value.__bases__, *own]
+                attributes = [item for item in vars(value).items() if item[0] not in _IGNORED]
+                return [*value.__bases__, *attributes]
             case FunctionType():
                 cells = closure_values(value)
-                named = self._globals(value.__code__, value.__globals__)
-                return [value.__code__, value.__defaults__, value.__kwdefaults__, *cells, *named]
+                global_values = self._globals(value.__code__, value.__globals__)
+                return [
+                    value.__code__,
+                    value.__defaults__,
+                    value.__kwdefaults__,
+                    *cells,
+                    *global_values,
+                ]
             case CodeType():
                 return [value.co_code, value.co_consts, value.co_names]
             case property(fget=inner) | cached_property(func=inner) | object(__wrapped__=inner):
@@ -86,16 +92,16 @@ class _Describer:
             return []
         return [[*part] if isinstance(part, Iterator) else part for part in state]
 
-    def _globals(self, code: CodeType, space: dict[str, Any]) -> Iterator[object]:
+    def _globals(self, code: CodeType, namespace: dict[str, Any]) -> Iterator[object]:
         """Yield the global values that `code` reads, including `name` in `user_module.name`."""
         value = None
-        for step in dis.get_instructions(code):
-            if step.opname == "LOAD_GLOBAL":
-                yield (value := space.get(step.argval))
-            elif isinstance(step.argval, CodeType):
-                yield from self._globals(step.argval, space)
+        for instruction in dis.get_instructions(code):
+            if instruction.opname == "LOAD_GLOBAL":
+                yield (value := namespace.get(instruction.argval))
+            elif isinstance(instruction.argval, CodeType):
+                yield from self._globals(instruction.argval, namespace)
             elif isinstance(value, ModuleType) and not self._is_library(value.__name__):
-                yield (value := vars(value).get(step.argval))
+                yield (value := vars(value).get(instruction.argval))
 
     def _is_library(self, module: str | None) -> bool:
         package = (module or "").partition(".")[0]

@@ -77,11 +77,13 @@ def hunt(
     if plan is None or isinstance(plan, Scenario | PathLike | str | type):
         if node == "":
             logging.getLogger("ringscope").warning("node is empty, so it is ignored")
-        own = node or quiet_scenario()
-        named = {"node": node or None, "rules": rules}
-        given: dict[str, Any] = {name: one for name, one in named.items() if one is not None}
+        default_source = node or quiet_scenario()
+        overrides = {"node": node or None, "rules": rules}
+        given: dict[str, Any] = {
+            name: value for name, value in overrides.items() if value is not None
+        }
         with preparing(seconds) as seconds_left:
-            scenario = allowing(load(own if plan is None else plan, **given), allow)
+            scenario = allowing(load(default_source if plan is None else plan, **given), allow)
         plan, seconds = RandomSchedules(scenario, seed, faults, operations), seconds_left()
     elif node is not None:
         raise ValueError("a plan has the node of its scenario; set it there, or give a scenario")

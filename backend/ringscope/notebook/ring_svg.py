@@ -47,10 +47,10 @@ def ring(snapshot: Snapshot, title: str, operation: OperationView | None = None)
     If `operation` is given, it is drawn instead of the lost messages. Its request and result appear
     in the centre, with lines to its replicas and along its route.
     """
-    told = [title, _unwell(snapshot), *(fault.says for fault in snapshot.faults[:4])]
+    captions = [title, _unwell(snapshot), *(fault.says for fault in snapshot.faults[:4])]
     if len(snapshot.faults) > 4:
-        told.append(f"and {len(snapshot.faults) - 4} more faults")
-    lines = [line for text in told for line in wrap(text, _LINE)]
+        captions.append(f"and {len(snapshot.faults) - 4} more faults")
+    lines = [line for text in captions for line in wrap(text, _LINE)]
     labels = _labels_of(snapshot)
     angles = spread_angles(
         [peer.position * _TURN for peer in snapshot.peers],
@@ -80,37 +80,37 @@ def spread_angles(wanted: Sequence[float], gap: float) -> list[float]:
 
     The order of the angles is kept. `gap` is reduced if the circle is too small for it.
     """
-    found, gap = list(wanted), min(gap, 0.95 * _TURN / max(1, len(wanted)))
-    order = sorted(range(len(found)), key=found.__getitem__)
+    angles, gap = list(wanted), min(gap, 0.95 * _TURN / max(1, len(wanted)))
+    order = sorted(range(len(angles)), key=angles.__getitem__)
     for _ in range(100):
         moved = False
-        for place, one in enumerate(order):
-            other = order[place - 1]  # For the first angle, this wraps around to the last.
-            between = found[one] - found[other] + (_TURN if place == 0 else 0)
+        for rank, current in enumerate(order):
+            previous = order[rank - 1]  # For the first angle, this wraps around to the last.
+            between = angles[current] - angles[previous] + (_TURN if rank == 0 else 0)
             if len(order) > 1 and between < gap - 1e-3:
-                found[one] += (gap - between) / 2
-                found[other] -= (gap - between) / 2
+                angles[current] += (gap - between) / 2
+                angles[previous] -= (gap - between) / 2
                 moved = True
         if not moved:
             break
-    return found
+    return angles
 
 
 def _peers(peers: Sequence[PeerView], angles: Sequence[float]) -> Iterator[str]:
     radius = _radius(peers)
     for peer, angle in zip(peers, angles, strict=True):
         x, y = _at(angle, PEERS)
-        there = peer.state in ("joining", "member", "leaving")
-        colour = (AMBER if peer.suspected_by else TEAL) if there else GREY
+        is_running = peer.state in ("joining", "member", "leaving")
+        colour = (AMBER if peer.suspected_by else TEAL) if is_running else GREY
         colour = RED if peer.state == "failed" else colour
-        fill = colour if there else "none"
+        fill = colour if is_running else "none"
         yield (
             f'<circle cx="{x}" cy="{y}" r="{radius:.1f}" fill="{fill}" stroke="{colour}" '
             f'stroke-width="2"><title>Peer {peer.peer}: {peer.state}, {peer.copies} copies, '
             f"suspected by {peer.suspected_by}</title></circle>"
         )
         if radius >= _NUMBERED:
-            ink = "white" if there else colour
+            ink = "white" if is_running else colour
             yield f'<text x="{x}" y="{y + 4.5}" fill="{ink}">{peer.peer}</text>'
 
 
@@ -131,7 +131,7 @@ def _labels(labels: dict[int, str], angles: Sequence[float]) -> Iterator[str]:
 
 def _operation(operation: OperationView, angles: Sequence[float]) -> Iterator[str]:
     end = operation.ended
-    heard = {one.peer for one in operation.answers if end is None or one.tick < end}
+    heard = {answer.peer for answer in operation.answers if end is None or answer.tick < end}
     if operation.replies is not None:
         # Only the coordinator can use its copy without sending a message.
         heard &= {operation.coordinator}
@@ -205,7 +205,7 @@ def _unwell(snapshot: Snapshot) -> str:
         "suspected": sum(peer.state != "failed" and peer.suspected_by > 0 for peer in peers),
         lacking: sum(map(_lacks_copies, keys)),
     }
-    return ", ".join(f"{count} {what}" for what, count in counts.items() if count)
+    return ", ".join(f"{count} {problem}" for problem, count in counts.items() if count)
 
 
 def _lost(snapshot: Snapshot, angles: Sequence[float]) -> Iterator[str]:

@@ -111,17 +111,17 @@ def load_quietly(
     The determinism check is skipped. If `scenario` is already a `Scenario`, the notes that it had
     before are left out.
     """
-    known, values = scenario.notes if isinstance(scenario, Scenario) else (), dict(values)
+    known_notes, values = scenario.notes if isinstance(scenario, Scenario) else (), dict(values)
     is_text = isinstance(scenario, str) and _TEXT.search(scenario)
-    named: dict[str, Any] = {}
+    name_values: dict[str, Any] = {}
     # With `node=None`, the membership must not be checked against the node that is being removed.
     if values.get("node", True) is not None:
-        named = {one: values.pop(one) for one in _OF_NAME if values.get(one)}
+        name_values = {field: values.pop(field) for field in _OF_NAME if values.get(field)}
     source = ConfText("scenario", str(scenario)) if is_text else scenario
-    name = RunName.parse(source, named.pop("node", None), **named)
-    for remark in filter(None, (one.remark for one in name.files)):
+    name = RunName.parse(source, name_values.pop("node", None), **name_values)
+    for remark in filter(None, (file.remark for file in name.files)):
         logging.getLogger("ringscope.intake").warning("%s", remark)
-    scenario = typed = name.scenario
+    scenario = original = name.scenario
     if values:
         scenario = scenario.with_(**values)  # type: ignore[arg-type]
     if timeline:
@@ -129,9 +129,9 @@ def load_quietly(
         scenario = parse_scenario(text, scenario.name, rules=scenario.rules)
     # Only the first parse has notes about spelling, because it normalizes the text.
     notes = dict.fromkeys(
-        (*(one for one in typed.notes if one not in typed.idle_words), *scenario.notes)
+        (*(note for note in original.notes if note not in original.idle_words), *scenario.notes)
     )
-    return scenario, tuple(one for one in notes if one not in known)
+    return scenario, tuple(note for note in notes if note not in known_notes)
 
 
 def run(scenario: ScenarioSource, timeline: str = "", **values: object) -> Run:
@@ -168,7 +168,7 @@ class _AttributeChanges:
         self.handlers = {NodeChanged: self.on_event}
 
     def on_event(self, event: Any) -> None:
-        self.rows += [(event.tick, event.peer, *one) for one in event.attributes.items()]
+        self.rows += [(event.tick, event.peer, *change) for change in event.attributes.items()]
 
 
 @dataclass(frozen=True, repr=False)
@@ -194,24 +194,24 @@ class Run:
     def __repr__(self) -> str:
         """Summarize the run, with its verdict, its unsuccessful operations and its properties."""
         scenario, history = self.scenario, self.history
-        unsuccessful = sum(one.outcome != "success" for one in history.operations)
-        verdicts = summarize_properties(history.properties)
-        violated = [one for one in verdicts if not one.kept]
-        open_ones = [one for one in verdicts if one.standing == "open"]
-        undecided = ", ".join(one.name for one in open_ones if not one.is_unchecked)
+        unsuccessful = sum(operation.outcome != "success" for operation in history.operations)
+        summaries = summarize_properties(history.properties)
+        violated = [prop for prop in summaries if not prop.kept]
+        open_props = [prop for prop in summaries if prop.standing == "open"]
+        undecided = ", ".join(prop.name for prop in open_props if not prop.is_unchecked)
         unchecked = ", ".join(
-            one.name
-            for one in open_ones
-            if one.is_unchecked and one.name != faults.NAME and not one.unchanged
+            prop.name
+            for prop in open_props
+            if prop.is_unchecked and prop.name != faults.NAME and not prop.unchanged
         )
-        missed = "".join(f". {one.text}" for one in open_ones if one.name == faults.NAME)
+        missed = "".join(f". {prop.text}" for prop in open_props if prop.name == faults.NAME)
         ends = [f"leaves {undecided} open"] if undecided else []
         ends += [f"does not check {unchecked}"] if unchecked else []
         ends += [
-            f"never puts {quoted(one.unchanged)} at stake" for one in verdicts if one.unchanged
+            f"never puts {quoted(prop.unchanged)} at stake" for prop in summaries if prop.unchanged
         ]
         kept = ", ".join(ends) or "keeps all properties"
-        broken = ", ".join(one.name for one in violated)
+        broken = ", ".join(prop.name for prop in violated)
         if violated and scenario.code:
             broken += f". {violated[0].text}".removesuffix("." if missed else "")
         return (
@@ -344,13 +344,13 @@ class Run:
         Member list changes, attribute changes and per-tick counts are left out, because they are in
         `members`, `attributes` and `series`. See docs/reference/exports.md for the events.
         """
-        found = [
+        rows = [
             msgspec.to_builtins(event, enc_hook=to_json_value)
             for event in self._events()
             if not isinstance(event, _COUNTED + FOR_OBSERVERS)
         ]
-        columns = [*dict.fromkeys(["tick", "event", *(name for one in found for name in one)])]
-        return table(columns, ([one.get(name) for name in columns] for one in found))
+        columns = [*dict.fromkeys(["tick", "event", *(name for row in rows for name in row)])]
+        return table(columns, ([row.get(name) for name in columns] for row in rows))
 
     @property
     def properties(self) -> Any:
@@ -366,8 +366,8 @@ class Run:
         return table(CHECKS, map(check_row, self._checks()))
 
     def _table(self, rows: Rows) -> Any:
-        found = rows.rows(self._rerun, range(self.scenario.ticks))
-        return table(rows.columns, (row for some in found for row in some))
+        batches = rows.rows(self._rerun, range(self.scenario.ticks))
+        return table(rows.columns, (row for batch in batches for row in batch))
 
     def _events(self) -> Iterator[AnyEvent]:
         return (event for tick in self._rerun.ticks() for event in tick.events)
@@ -448,10 +448,12 @@ class Run:
         )
 
         asked = [
-            one for one in (what, suspect, removed, violated, listed, key, check) if one is not None
+            argument
+            for argument in (what, suspect, removed, violated, listed, key, check)
+            if argument is not None
         ]
-        is_of_pair = (suspect, removed, listed) != (None, None, None)
-        if len(asked) != 1 or is_of_pair == (by is None):
+        needs_observer = (suspect, removed, listed) != (None, None, None)
+        if len(asked) != 1 or needs_observer == (by is None):
             raise TypeError("ask one thing, such as why(103), why('100m5') or why(suspect=3, by=5)")
         if violated is not None:
             return self._answer(WhyProperty(violated))
@@ -519,7 +521,7 @@ class Run:
         points = {("", check.id): (check.points, check.max) for check in self._checks()}
         measured = [measure(self.scenario) for measure in COMPARED]
         self._inputs.play(measured, until)
-        numbers = {name: value for one in measured for name, value in one.result().items()}
+        numbers = {name: value for tracker in measured for name, value in tracker.result().items()}
         return ComparedRun(self.id, self.scenario.timeline, self.history, points, numbers)
 
     # --- plots and files ----------------------------------------------------------------------

@@ -117,7 +117,7 @@ def _read_measure(given: object) -> type[Measure]:
         return cast(type[Measure], given)
     if not isinstance(given, str):
         raise TypeError(f"a measure is a class derived from rs.Measure, found {given!r}")
-    known = {one.__name__: one for one in Measure.__subclasses__() if _is_shipped(one)}
+    known = {cls.__name__: cls for cls in Measure.__subclasses__() if _is_shipped(cls)}
     try:
         return known[read_choice(given, sorted(known))]
     except UnreadableError as error:
@@ -180,29 +180,31 @@ def sweep_rows(
         if seeds is not DEFAULT_SEEDS:
             raise ScenarioError("give either seed or seeds, not both")
         several = _distinct(given_seed) if _is_several(given_seed) else [given_seed]
-        seeds = [ScenarioSettings.seed if one is None else one for one in several]
+        seeds = [ScenarioSettings.seed if seed is None else seed for seed in several]
     lists = {name: _distinct(value) for name, value in values.items() if _is_several(value)}
-    if empty := [name for name, some in lists.items() if not some]:
+    if empty := [name for name, choices in lists.items() if not choices]:
         warning = f"{empty[0]} has no value to try, so nothing is run and the table is empty"
         logging.getLogger("ringscope").warning("%s", warning)
-    labels = _labels([one for one in lists.get("node", ()) if isinstance(one, type)])
-    chosen, runs, given = read_seeds(seeds), list[RunInputs](), list[dict[str, object]]()
-    told = {*scenario.notes} if isinstance(scenario, Scenario) else set()
+    labels = _labels([node for node in lists.get("node", ()) if isinstance(node, type)])
+    chosen, runs, parameters = read_seeds(seeds), list[RunInputs](), list[dict[str, object]]()
+    reported_notes = {*scenario.notes} if isinstance(scenario, Scenario) else set()
     for tried in combinations(lists):
         combined: dict[str, Any] = values | tried
         varied, notes = load_quietly(scenario, combined.pop("timeline", ""), combined)
-        news = (one for one in (*notes, *note_varied(varied, lists)) if one not in told)
-        NotedText(varied.text, notes := tuple(dict.fromkeys(news))).reported(varied.name)
-        told.update(notes)
+        new_notes = (
+            note for note in (*notes, *note_varied(varied, lists)) if note not in reported_notes
+        )
+        NotedText(varied.text, notes := tuple(dict.fromkeys(new_notes))).reported(varied.name)
+        reported_notes.update(notes)
         check_determinism(varied)
         if isinstance(node := tried.get("node"), type):
             tried["node"] = labels[node]
         runs += [RunInputs.of(varied, seed) for seed in chosen]
-        given += [tried | {"seed": seed} for seed in chosen]
+        parameters += [tried | {"seed": seed} for seed in chosen]
     with SweepResults(measures, resume) as results:
 
         def finished() -> tuple[list[str], list[list[object]]]:
-            pairs = zip(given, (run.run_id for run in runs), strict=True)
+            pairs = zip(parameters, (run.run_id for run in runs), strict=True)
             rows = [merge_columns([about, results[run]]) for about, run in pairs if run in results]
             names = _distinct([*lists, "seed", *(name for row in rows for name in row)])
             return names, [[*map(row.get, names)] for row in rows]
@@ -223,7 +225,7 @@ def _labels(nodes: Sequence[type]) -> dict[type, str]:
     """Return each node class's name, with a number added if several classes share that name."""
     labels = {}
     for node in nodes:
-        alike = [one for one in nodes if one.__name__ == node.__name__]
+        alike = [other for other in nodes if other.__name__ == node.__name__]
         labels[node] = node.__name__ + (f" {alike.index(node) + 1}" if len(alike) > 1 else "")
     return labels
 
@@ -265,7 +267,11 @@ def grade(
     """
     given = scenarios or [shipped()[name] for name in COURSE_SCENARIOS]
     chosen = [None] if seeds is None else read_seeds(seeds)
-    runs = [RunInputs.of(one, n) for one in scenarios_to_grade([*map(load, given)]) for n in chosen]
+    runs = [
+        RunInputs.of(scenario, n)
+        for scenario in scenarios_to_grade([*map(load, given)])
+        for n in chosen
+    ]
     columns, rows = ("scenario", "seed", *CHECKS), list[tuple[object, ...]]()
     try:
         with closing(_map_on(executor, _grade_rows, runs)) as graded:
@@ -317,8 +323,8 @@ def map_on_demand(
 def _sharing(
     executor: Executor | None, measures: Sequence[type[Measure]]
 ) -> Callable[..., Generator[Numbers, None, None]]:
-    own = [fingerprint(one) for one in measures if not _is_shipped(one)]
-    return partial(_map_on, executor, code=" ".join(own))
+    fingerprints = [fingerprint(measure) for measure in measures if not _is_shipped(measure)]
+    return partial(_map_on, executor, code=" ".join(fingerprints))
 
 
 def _map_on(

@@ -51,6 +51,6 @@ def _typed(column: list[object]) -> object:
     """Give an integer column with missing values pandas' nullable type, so it is not float."""
     import pandas as pd
 
-    whole = all(value is None or type(value) is int for value in column)
-    some = None in column and any(value is not None for value in column)
-    return pd.array(column, dtype="Int64") if whole and some else column
+    is_integer = all(value is None or type(value) is int for value in column)
+    has_gaps = None in column and any(value is not None for value in column)
+    return pd.array(column, dtype="Int64") if is_integer and has_gaps else column

@@ -40,9 +40,10 @@ def figures_html(explanation: Explanation, inputs: RunInputs) -> str:
         # Match the operation by start and request, because removing another operation changes its
         # number.
         twins = (
-            one
-            for one in others.values()
-            if operation and (one.started, one.asked) == (operation.started, operation.asked)
+            candidate
+            for candidate in others.values()
+            if operation
+            and (candidate.started, candidate.asked) == (operation.started, operation.asked)
         )
         figures.append(_figure("Without the cause", other, explanation.key, next(twins, None)))
     return f"<div>{''.join(figures)}</div>"
@@ -65,7 +66,7 @@ def _play(inputs: RunInputs, ticks: int, transaction: int = 0) -> _Moment:
 
 
 def _figure(name: str, snapshot: Snapshot, key: str, operation: OperationView | None) -> str:
-    keys = [one for one in snapshot.keys or () if one.key == key]
+    keys = [view for view in snapshot.keys or () if view.key == key]
     picture = ring(replace(snapshot, keys=keys), f"{name} · tick {snapshot.tick - 1}", operation)
     data = b64encode(picture.svg.encode()).decode()
     return (

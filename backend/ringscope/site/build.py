@@ -117,7 +117,7 @@ def _write_service_worker(site: Path, page: str) -> None:
 
     The version is the hash of `page`, because the page refers to all other files by their hashes.
     """
-    paths = sorted(one.relative_to(site).as_posix() for one in site.rglob("*") if one.is_file())
+    paths = sorted(file.relative_to(site).as_posix() for file in site.rglob("*") if file.is_file())
     files = [path.removesuffix("index.html") or "./" for path in paths if "/demo-" not in path]
     constants = _json({"VERSION": sha256(page.encode()).hexdigest()[:10], "FILES": files}).decode()
     script = (_FRONTEND / "service-worker.js").read_text("utf-8")

@@ -68,14 +68,14 @@ def translate(kernels: Iterable[Any]) -> str:
     name. Kernels that take only integers are left out of that result, because calling them from
     Python would cost more time than it saves.
     """
-    functions = [getattr(one, "py_func", one) for one in kernels]
-    names = {one: f"{one.__name__}{number}" for number, one in enumerate(functions)}
-    code = [_Translator(one, names).function() for one in functions]
+    functions = [getattr(kernel, "py_func", kernel) for kernel in kernels]
+    names = {kernel: f"{kernel.__name__}{number}" for number, kernel in enumerate(functions)}
+    code = [_Translator(kernel, names).function() for kernel in functions]
     table = ",\n".join(
-        f'"{one.__module__}.{one.__qualname__}": {name}'
-        for one, name in names.items()
-        if any(kind is not int for key, kind in one.__annotations__.items() if key != "return")
-        or not one.__annotations__
+        f'"{kernel.__module__}.{kernel.__qualname__}": {name}'
+        for kernel, name in names.items()
+        if any(kind is not int for key, kind in kernel.__annotations__.items() if key != "return")
+        or not kernel.__annotations__
     )
     return "\n".join(["export default (rt) => {", *code, f"return {{{table}}};", "};"])
 
@@ -99,7 +99,7 @@ class _Translator:
         )
 
     def _block(self, statements: list[ast.stmt]) -> str:
-        return "".join(f"{self._statement(one)}\n" for one in statements)
+        return "".join(f"{self._statement(statement)}\n" for statement in statements)
 
     def _statement(self, node: ast.stmt) -> str:
         value, block = self._value, self._block
@@ -135,7 +135,7 @@ class _Translator:
             case ast.Name(name):
                 return f"${name} = {new};"
             case ast.Tuple(parts):
-                return "".join(self._store(one, f"{new}.at({i})") for i, one in enumerate(parts))
+                return "".join(self._store(part, f"{new}.at({i})") for i, part in enumerate(parts))
             case ast.Subscript(array, index):
                 method = "setMany" if isinstance(index, ast.Tuple) else "set"
                 return f"{self._value(array)}.{method}({self._value(index)}, {new});"
@@ -170,8 +170,8 @@ class _Translator:
             # The `kind` argument can be dropped, because the runtime's sorts are always stable.
             case ast.Call(function, arguments, [] | [ast.keyword("kind")]):
                 return f"({value(function)}({self._values(arguments)}))"
-            case ast.IfExp(test, one, other):
-                return f"({value(test)} ? {value(one)} : {value(other)})"
+            case ast.IfExp(test, then, other):
+                return f"({value(test)} ? {value(then)} : {value(other)})"
             case ast.BoolOp(operator, parts):
                 return f"({_SIGNS[type(operator)].join(map(value, parts))})"
             case ast.UnaryOp(sign, operand) if type(sign) in _SIGNS:

@@ -62,7 +62,9 @@ def demo(app: Flask, name: str) -> dict[str, object] | None:
     run = f"/api/runs/{session.id}"
     return {
         "answers": _answers(app, run, f"{run}/story", f"{run}/grade"),
-        "grades": [next(equal) for _, equal in groupby(grades, lambda one: replace(one, tick=0))],
+        "grades": [
+            next(equal) for _, equal in groupby(grades, lambda grade: replace(grade, tick=0))
+        ],
         "frame": session.draw(whole=True).whole.decode(),
         "pictures": [snapshots[0], *starmap(difference, pairwise(snapshots))],
     }

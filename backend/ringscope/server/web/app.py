@@ -104,8 +104,8 @@ def serve(
     server = EventletServer()  # This patches Python, so it must come before the imports below.
     is_shared = bool(token or public)
     # Other users and proxies expect a shared server at a fixed port, so we try no other port.
-    usual = USUAL_PORTS[:1] if is_shared else USUAL_PORTS
-    port = _listen(server, host, usual if port is None else [port])
+    default_ports = USUAL_PORTS[:1] if is_shared else USUAL_PORTS
+    port = _listen(server, host, default_ports if port is None else [port])
     from ringscope.kernel import uncompiled_notice
     from ringscope.scenario import ScenarioError
     from ringscope.server.limits import ServerLimits
@@ -127,7 +127,7 @@ def serve(
     )  # fmt: skip
     # Keep the output of nodes off stdout. A parent process reads the URL from there and then stops
     # reading.
-    say = partial(print, file=sys.stdout, flush=True)
+    print_to_stdout = partial(print, file=sys.stdout, flush=True)
     node_output = redirect_stdout(sys.stderr if log_format == "text" else None)
     try:
         with node_output:
@@ -154,15 +154,16 @@ def serve(
         _warm_up()
         path = _play(services, play) if play else ""
         path = _play_file(services, files) if files else path
-        say(f"Ringscope is at {_local_url(host, port)}{path}")
+        print_to_stdout(f"Ringscope is at {_local_url(host, port)}{path}")
         if public:
-            say(f"Others find it at {public.origin}{public.path}{path}")
-        for one in exercises().values():
-            if services.files.find_code(one.node):
-                say(f'The lesson "{one.title}" is at {_local_url(host, port)}/learn/{one.name}')
+            print_to_stdout(f"Others find it at {public.origin}{public.path}{path}")
+        for exercise in exercises().values():
+            if services.files.find_code(exercise.node):
+                lesson_url = f"{_local_url(host, port)}/learn/{exercise.name}"
+                print_to_stdout(f'The lesson "{exercise.title}" is at {lesson_url}')
         if files and log_format == "text" and not exit_with_parent:
-            tell = partial(print, file=sys.stderr, flush=True)
-            services.runtime.spawn(partial(services.tell_standings, tell))
+            print_to_stderr = partial(print, file=sys.stderr, flush=True)
+            services.runtime.spawn(partial(services.tell_standings, print_to_stderr))
         server.start(app, config.limits.connections)
         if exit_with_parent:
             server.exit_with_parent()
@@ -170,7 +171,7 @@ def serve(
         if server.failure is not None:
             _exit(f"the server accepts no connections any more: {server.failure}")
         server.stop()
-        say("Stopped.")
+        print_to_stdout("Stopped.")
 
 
 def _exit(reason: str) -> NoReturn:
@@ -182,7 +183,7 @@ def _listen(server: "EventletServer", host: str, ports: Sequence[int]) -> int:
     """Listen on the first free port of `ports` and return it. Exit if that fails."""
     for port in ports:
         try:
-            found = server.listen(host, port)
+            bound_port = server.listen(host, port)
         except OSError as error:
             if error.errno not in _TAKEN or port == ports[-1]:
                 _exit(_describe(error, host, port))
@@ -190,7 +191,7 @@ def _listen(server: "EventletServer", host: str, ports: Sequence[int]) -> int:
             break
     if port != ports[0]:
         print(f"ringscope: port {ports[0]} is in use, so this server takes {port}", file=sys.stderr)
-    return found
+    return bound_port
 
 
 def _describe(error: OSError, host: str, port: int) -> str:

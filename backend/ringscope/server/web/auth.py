@@ -123,14 +123,14 @@ class Site(NamedTuple):
 
 def parse_site(url: str) -> Site:
     """Split `url` into origin and path. Raises `ValueError` if it is not an HTTP(S) URL."""
-    found = re.fullmatch(
+    match = re.fullmatch(
         r"(https?://(?:[\w.-]+|\[[\da-f:.]+\])(?::\d+)?)((?:/[\w.~@%-]+)*)/?", url.lower()
     )
-    if found is None:
+    if match is None:
         raise ValueError(f"{url} is no address such as https://host or https://host/path")
-    scheme, _, host = found[1].partition("://")
+    scheme, _, host = match[1].partition("://")
     default_port = ":443" if scheme == "https" else ":80"
-    path = url[found.start(2) : found.end(2)]  # Unlike the host, the path keeps its case.
+    path = url[match.start(2) : match.end(2)]  # Unlike the host, the path keeps its case.
     return Site(f"{scheme}://{host.removesuffix(default_port)}", path)
 
 
@@ -184,8 +184,10 @@ class AuthMiddleware:
             rf"https?://(localhost|127\.0\.0\.1):{port}", origin or ""
         )
         if origin is not None and not is_replaced:
-            own = f"{environ.get('wsgi.url_scheme', 'http')}://{environ.get('HTTP_HOST', '')}"
-            return origin.lower() not in (own.lower(), self.public and self.public.origin)
+            server_origin = (
+                f"{environ.get('wsgi.url_scheme', 'http')}://{environ.get('HTTP_HOST', '')}"
+            )
+            return origin.lower() not in (server_origin.lower(), self.public and self.public.origin)
         return environ.get("HTTP_SEC_FETCH_SITE") in ("cross-site", "same-site")
 
     def is_authorized(self, token: str | None, address: str = "") -> bool:
@@ -217,18 +219,22 @@ class AuthMiddleware:
             return 421, "This server does not go by that Host name."
         if environ.get("HTTP_TRANSFER_ENCODING", "chunked").lower() != "chunked":
             return 400, "This server reads no Transfer-Encoding but chunked."
-        changes = environ.get("REQUEST_METHOD") not in _SAFE_METHODS
-        socket_io = environ.get("PATH_INFO", "").startswith("/socket.io")
-        if (changes or socket_io) and self.is_cross_origin(environ):
+        is_write = environ.get("REQUEST_METHOD") not in _SAFE_METHODS
+        is_socket_io = environ.get("PATH_INFO", "").startswith("/socket.io")
+        if (is_write or is_socket_io) and self.is_cross_origin(environ):
             return 403, "This request comes from another site's page."
         if self.public and environ.get("HTTP_RINGSCOPE_ADDRESS"):
             site = _apparent_site(environ)
             if site and site.path != self.public.path:
                 return 421, "This server takes itself to be at another path."
-        guarded = changes and not socket_io
-        token = _bearer_token(environ) if guarded else None
+        needs_credentials = is_write and not is_socket_io
+        token = _bearer_token(environ) if needs_credentials else None
         environ[IS_TRUSTED] = self.is_authorized(token, address_of(environ))
-        if guarded and not environ[IS_TRUSTED] and (token is not None or not key_of(environ)):
+        if (
+            needs_credentials
+            and not environ[IS_TRUSTED]
+            and (token is not None or not key_of(environ))
+        ):
             return 401, "This needs the server's token, as 'Authorization: Bearer <token>'."
         return None
 

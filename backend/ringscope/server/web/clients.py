@@ -66,10 +66,10 @@ class RateLimiter:
         """
 
         def throttled(environ: Environ, start_response: StartResponse) -> Iterable[bytes]:
-            client, now, pause = address_of(environ), self._runtime.now(), 1 / self._limits.rate
-            earliest = now - self._limits.burst * pause
-            due = max(self._due.get(client, earliest), earliest) + pause
-            self._due[client] = due + pause * _weight(environ)
+            client, now, interval = address_of(environ), self._runtime.now(), 1 / self._limits.rate
+            earliest = now - self._limits.burst * interval
+            due = max(self._due.get(client, earliest), earliest) + interval
+            self._due[client] = due + interval * _weight(environ)
             if due > now:
                 self._runtime.sleep(due - now)
             with self._turns[client]:

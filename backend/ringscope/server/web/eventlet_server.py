@@ -64,8 +64,11 @@ class EventletServer:
         eventlet.wsgi.MAX_HEADER_LINE = eventlet.wsgi.MAX_TOTAL_HEADER_SIZE = _MAX_HEADER_BYTES
         # Windows also reports a disconnected client as ECONNABORTED. Without this, eventlet would
         # log a traceback for it.
-        for gone in eventlet.wsgi.BROKEN_SOCK, eventlet.websocket.ACCEPTABLE_CLIENT_ERRORS:
-            gone.add(errno.ECONNABORTED)
+        for disconnect_errors in (
+            eventlet.wsgi.BROKEN_SOCK,
+            eventlet.websocket.ACCEPTABLE_CLIENT_ERRORS,
+        ):
+            disconnect_errors.add(errno.ECONNABORTED)
         self._eventlet: Any = eventlet
         self._listener: Any = None
         self._serving: Any = None
@@ -162,19 +165,19 @@ class EventletServer:
         would starve all others. After `_MAX_UNANSWERED` messages without a pause, the client is
         disconnected.
         """
-        receive, ahead = connection.recv, 0
+        receive, reads_in_a_row = connection.recv, 0
 
         def receive_and_yield(size: int) -> bytes:
-            nonlocal ahead
-            if ahead > _MAX_UNANSWERED * _READS_PER_MESSAGE:
+            nonlocal reads_in_a_row
+            if reads_in_a_row > _MAX_UNANSWERED * _READS_PER_MESSAGE:
                 return b""  # This looks like a disconnected client to the caller.
             try:
-                ahead = ahead + 1 if connection.fd.recv(1, socket.MSG_PEEK) else 0
+                reads_in_a_row = reads_in_a_row + 1 if connection.fd.recv(1, socket.MSG_PEEK) else 0
             except BlockingIOError:
-                ahead = 0
-            if ahead > _READS_PER_MESSAGE:
+                reads_in_a_row = 0
+            if reads_in_a_row > _READS_PER_MESSAGE:
                 self._eventlet.sleep(0)
-            if ahead > _MAX_UNANSWERED * _READS_PER_MESSAGE:
+            if reads_in_a_row > _MAX_UNANSWERED * _READS_PER_MESSAGE:
                 _log.warning(
                     "%s sent %d messages without a pause; disconnected",
                     connection.getpeername()[0],
@@ -250,10 +253,10 @@ def _disconnect(connection: Any) -> None:
         hub.schedule_call_global(0, _wake, waiting, connection.fileno())
 
 
-def _wake(listeners: dict[int, Any], number: int) -> None:
+def _wake(listeners: dict[int, Any], fileno: int) -> None:
     """Wake the green thread that is waiting for a socket's file descriptor, if there is one."""
-    if listener := listeners.get(number):
-        listener.cb(number)
+    if listener := listeners.get(fileno):
+        listener.cb(fileno)
 
 
 def _terminate_when_closed() -> None:

@@ -104,8 +104,8 @@ def _add_values(
 ) -> Metric:
     """Add `value` to `metric` and return the metric. A mapping adds one sample per label value."""
     if isinstance(value, Mapping):
-        for label, one in value.items():
-            metric.add_metric([label], one)
+        for label, sample in value.items():
+            metric.add_metric([label], sample)
     else:
         metric.add_metric([], value)
     return metric

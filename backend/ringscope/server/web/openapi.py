@@ -38,10 +38,10 @@ def _plain(kind: type) -> dict[str, Any]:
 
 def _schemas(kinds: Iterable[Any]) -> tuple[list[dict[str, Any]], dict[str, Any]]:
     """Return the JSON schema of each type in `kinds`, and a dict of the schemas they refer to."""
-    found, named = msgspec.json.schema_components(
+    schemas, components = msgspec.json.schema_components(
         kinds, schema_hook=_plain, ref_template=_SCHEMAS + "{name}"
     )
-    return list(found), named
+    return list(schemas), components
 
 
 @cache
@@ -103,12 +103,12 @@ def _portable(value: Any) -> Any:
         return [_portable(part) for part in value]
     if not isinstance(value, dict):
         return value
-    found = {k: _portable(v) for k, v in value.items() if (k, v) != ("items", False)}
-    if isinstance(found.get("$ref"), str):
-        found["$ref"] = _SCHEMAS + _released(_name(found))
-    if isinstance(found.get("title"), str):
-        found["title"] = _released(found["title"])
-    return found
+    adjusted = {k: _portable(v) for k, v in value.items() if (k, v) != ("items", False)}
+    if isinstance(adjusted.get("$ref"), str):
+        adjusted["$ref"] = _SCHEMAS + _released(_name(adjusted))
+    if isinstance(adjusted.get("title"), str):
+        adjusted["title"] = _released(adjusted["title"])
+    return adjusted
 
 
 def _tag(route: Route) -> str:
@@ -156,7 +156,9 @@ def _content(route: Route, fields: dict[str, Any], schemas: dict[str, Any]) -> d
     """
     of_body = ("application/json",) if route.in_body else ()
     media = route.upload.media if route.upload else of_body
-    return {one: {"schema": _body(one, route, fields, schemas)} for one in media}
+    return {
+        media_type: {"schema": _body(media_type, route, fields, schemas)} for media_type in media
+    }
 
 
 def _body(

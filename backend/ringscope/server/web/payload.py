@@ -62,7 +62,7 @@ def _forms_of(kind: Any) -> set[type]:
         if isinstance(info, inspect.Metadata):
             return forms(info.type)
         if isinstance(info, inspect.UnionType):
-            return {form for one in info.types for form in forms(one)}
+            return {form for member in info.types for form in forms(member)}
         return {type(info)}
 
     return forms(inspect.type_info(kind))
@@ -80,12 +80,12 @@ def _describe(error: str, fields: Sequence[str] = ()) -> str:
 
     `fields` are the valid top-level field names, which are listed if the field is unknown.
     """
-    reason, _, place = error.partition(" - at `$")
-    field = place.strip(".`")
-    if found := _FIELD_ERROR.fullmatch(reason):
+    reason, _, location = error.partition(" - at `$")
+    field = location.strip(".`")
+    if match := _FIELD_ERROR.fullmatch(reason):
         known = f"; choose among {', '.join(fields)}" if fields and not field else ""
-        field = f"{field}.{found[2]}".strip(".")
-        reason = f"there is no such field{known}" if found[1] else "it is missing"
+        field = f"{field}.{match[2]}".strip(".")
+        reason = f"there is no such field{known}" if match[1] else "it is missing"
     elif _EMPTY_ERROR.fullmatch(reason):
         reason = "it is empty; give it a value, or leave it out if it is optional"
     return f"{field}: {reason[0].lower()}{reason[1:]}" if field else reason

@@ -100,7 +100,7 @@ def trusting(app: Any, proxies: Sequence[str]) -> Any:
     def unmasked(environ: dict[str, Any], start_response: object) -> Iterable[bytes]:
         if forwarded := environ.get("HTTP_X_FORWARDED_FOR"):
             sender = ipaddress.ip_address(environ["REMOTE_ADDR"])
-            if any((getattr(sender, "ipv4_mapped", None) or sender) in one for one in networks):
+            if any((getattr(sender, "ipv4_mapped", None) or sender) in net for net in networks):
                 environ["REMOTE_ADDR"] = forwarded.rpartition(",")[2].strip()
         answer: Iterable[bytes] = app(environ, start_response)
         return answer

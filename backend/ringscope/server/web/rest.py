@@ -103,8 +103,8 @@ def _query(route: Route) -> dict[str, Any]:
     for name in texts:
         if name not in route.in_query:
             known = f"choose among {', '.join(sorted(route.in_query))}" if route.in_query else ""
-            place = "send it in the JSON body" if name in route.in_body else known
-            raise bad_request(f"{name[:40]}: there is no such parameter; {place}".rstrip("; "))
+            hint = "send it in the JSON body" if name in route.in_body else known
+            raise bad_request(f"{name[:40]}: there is no such parameter; {hint}".rstrip("; "))
     return parse_texts(texts.to_dict(flat=False), route.command.arguments)
 
 

@@ -151,8 +151,8 @@ class SocketApi:
 
         If the server has a token, a client without that token or a guest key may only watch.
         """
-        given = auth if isinstance(auth, dict) else {}
-        token, key = given.get("token"), key_digest(given.get("guest"))
+        credentials = auth if isinstance(auth, dict) else {}
+        token, key = credentials.get("token"), key_digest(credentials.get("guest"))
         client, address = _client(), address_of(request.environ)
         self._callers[client] = Caller(
             client,

@@ -89,13 +89,13 @@ def typescript() -> str:
         "/** The properties that runs are checked against, with their rules. */\n"
         "export const PROPERTIES: readonly (readonly [string, string])[] = [\n"
         + "".join(
-            f"  {json.dumps([one.name, one.rule])},\n" for one in NODE_PROPERTIES + PROPERTIES
+            f"  {json.dumps([prop.name, prop.rule])},\n" for prop in NODE_PROPERTIES + PROPERTIES
         )
-        + "".join(f"  {json.dumps([one.NAME, one.RULE])},\n" for one in (assumptions, faults))
+        + "".join(f"  {json.dumps([check.NAME, check.RULE])},\n" for check in (assumptions, faults))
         + "];",
         "/** Those that users' nodes have besides, or instead of one with the same name. */\n"
         "export const NODE_LIVENESS: readonly (readonly [string, string])[] = "
-        f"{json.dumps([[one.name, one.rule] for one in NODE_LIVENESS])};",
+        f"{json.dumps([[prop.name, prop.rule] for prop in NODE_LIVENESS])};",
         _operations(),
         *(_alias(name, get_args(alias)) for name, alias in _ALIASES.items()),
         *map(_interface, structs),
@@ -165,8 +165,8 @@ def _parts(kind: schema.Type) -> Sequence[schema.Type]:
 
 
 def _interface(struct: type[msgspec.Struct]) -> str:
-    sent = struct in [command.arguments for command in EVENTS.values()]
-    return _fields(struct, _name(struct), sent, set())
+    is_request = struct in [command.arguments for command in EVENTS.values()]
+    return _fields(struct, _name(struct), is_request, set())
 
 
 def _takes_json(route: Route) -> bool:
@@ -179,10 +179,10 @@ def _takes_json(route: Route) -> bool:
 def _body(route: Route) -> str:
     """Return a TypeScript interface for the JSON body of a route."""
     arguments = route.command.arguments
-    return _fields(arguments, f"{arguments.__name__}Body", True, route.in_path)
+    return _fields(arguments, f"{arguments.__name__}Body", is_request=True, without=route.in_path)
 
 
-def _fields(struct: type[msgspec.Struct], name: str, sent: bool, without: set[str]) -> str:
+def _fields(struct: type[msgspec.Struct], name: str, is_request: bool, without: set[str]) -> str:
     """Return a TypeScript interface called `name` for `struct`, without the fields in `without`.
 
     Fields that the sender may omit are optional. If clients send the struct (`is_request`), this
@@ -193,7 +193,7 @@ def _fields(struct: type[msgspec.Struct], name: str, sent: bool, without: set[st
     lines = [_comment(inspect.getdoc(struct) or ""), f"export interface {name} {{"]
     if info.tag is not None:
         lines.append(f'  {info.tag_field}: "{info.tag}";')
-    omits_defaults = sent or struct.__struct_config__.omit_defaults
+    omits_defaults = is_request or struct.__struct_config__.omit_defaults
     for field in info.fields:
         if field.encode_name not in without:
             is_unset = field.default is field.default_factory is msgspec.NODEFAULT

@@ -39,8 +39,8 @@ _log = logging.getLogger(__name__)
 #: visit, and Python is slower in a browser.
 _LIMITS = ServerLimits(peers=1000, stored_runs=200, log_room=64_000_000, check_seconds=300.0)
 _EVENTS = EVENTS | {
-    one.__name__: Command(one, "anyone")
-    for one in (commands.save_node, commands.read_node, commands.open_demo)
+    function.__name__: Command(function, "anyone")
+    for function in (commands.save_node, commands.read_node, commands.open_demo)
 }
 
 
@@ -55,7 +55,7 @@ class BrowserEngine:
         self._connected: set[str] = set()  # The ids of open sockets and of requests in progress.
         self._unread: Counter[str] = Counter()
         folder = Path.cwd()
-        changes = (one.to_bytes() for one in journal)
+        changes = (entry.to_bytes() for entry in journal)
         restore_database(folder / "ringscope.sqlite", copy.to_bytes(), changes)
         yield_between_ticks()
         runtime = Runtime(time.monotonic, sleep, spawn)

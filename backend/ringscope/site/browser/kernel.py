@@ -18,7 +18,7 @@ def kernel(function: Callable[..., Any]) -> Callable[..., Any]:
 
 def kernel_with(loop: Callable[..., Any], **functions: Callable[..., Any]) -> Callable[..., Any]:
     """Return the JavaScript version of the kernel `loop` that was built to call `functions`."""
-    name = "-".join([loop.__name__, *(one.__module__ for one in functions.values())])
+    name = "-".join([loop.__name__, *(function.__module__ for function in functions.values())])
     found = _translated(loop, name)
     assert found, f"{name} has not been translated"
     return found
@@ -48,7 +48,7 @@ _encode = msgspec.json.Encoder(enc_hook=_describe).encode
 
 def _result(value: Any, arguments: tuple[object, ...]) -> object:
     if isinstance(value, list):
-        return tuple([_result(one, arguments) for one in value])
+        return tuple([_result(item, arguments) for item in value])
     if not isinstance(value, dict):
         return value
     if "argument" in value:

@@ -22,8 +22,8 @@ def pack(folder: str) -> None:
     """
     load_engine()
     packages = Path(folder, "packages")
-    files = [one for one in packages.rglob("*") if one.is_file() and one.suffix != ".pyc"]
-    contents = ((str(one.relative_to(packages)), one.read_bytes()) for one in files)
+    files = [file for file in packages.rglob("*") if file.is_file() and file.suffix != ".pyc"]
+    contents = ((str(file.relative_to(packages)), file.read_bytes()) for file in files)
     _write(Path(folder, "packages.zip"), str(packages), contents)
     [library] = [path for path in sys.path if path.endswith(".zip")]
     with ZipFile(library) as archive:
