@@ -1,6 +1,8 @@
-"""An action is one class; its timeline line follows from its name and annotations, and back.
+"""The base class `Action`, which derives the syntax of a timeline line from a class definition.
 
-`FailReplicas` with `count: Count` and `key: Key` is written `AT 60 FAIL REPLICAS 2 key`.
+The name of the class gives the verb, and its annotated fields give the parameters. For example,
+`FailReplicas` with `count: Count` and `key: Key` is written as `AT 60 FAIL REPLICAS 2 key`. Parsing
+and formatting both follow from this.
 """
 
 import re
@@ -16,9 +18,13 @@ _NEEDED = object()
 
 
 class Parameter(NamedTuple):
-    """One value on the line of an action; optional if it has a `default`.
+    """One parameter on the timeline line of an action.
 
-    keyword: the word before the value, or empty; meaning: of that keyword, for editors.
+    Attributes:
+        kind: The type, which parses and formats the value.
+        default: The value if the parameter is omitted, or a sentinel if it is required.
+        keyword: The word that precedes the value, such as `UNTIL`, or an empty string.
+        meaning: An explanation of the keyword, for display in editors.
     """
 
     name: str
@@ -29,16 +35,16 @@ class Parameter(NamedTuple):
 
     @property
     def leading_words(self) -> tuple[str, ...]:
-        """Words of which one must come first; empty: the value may be any word."""
+        """The keywords that can introduce this parameter. Empty if it can start with any word."""
         return (self.keyword,) if self.keyword else self.kind.leading_words
 
     @property
     def is_optional(self) -> bool:
-        """Whether the line may leave it out."""
+        """Whether the parameter has a default, so that a line may omit it."""
         return self.default is not _NEEDED
 
     def format(self, value: str) -> str:
-        """Return the text on the line for a value."""
+        """Return the text `value`, preceded by the parameter's keyword if it has one."""
         return f"{self.keyword} {value}".strip()
 
 
@@ -48,9 +54,10 @@ def _hints(cls: type) -> dict[str, Any]:
 
 @dataclass_transform(frozen_default=True)
 class FrozenValue:
-    """A value made of the annotated attributes of its class, as a frozen dataclass is.
+    """An immutable value whose fields are the annotated attributes, like a frozen dataclass.
 
-    It is none, because `msgspec` would write down its parts, and an action is written as its line.
+    It is not a real dataclass, because `msgspec` would then encode an action field by field instead
+    of as its timeline line.
     """
 
     _names: ClassVar[tuple[str, ...]] = ()
@@ -87,9 +94,10 @@ class FrozenValue:
 
 
 class Action(FrozenValue):
-    """An action that takes effect at the start of `tick`, before any peer takes its turn.
+    """A client operation or fault that is applied at the start of `tick`, before any peer's turn.
 
-    example: a short line for manuals, where the one derived from the parameters is not good enough.
+    Attributes:
+        example: A short example line for the manual, if the generated one is not good enough.
     """
 
     tick: int
@@ -97,15 +105,15 @@ class Action(FrozenValue):
     example: ClassVar[str] = ""
 
     def at(self, tick: int) -> Self:
-        """Return the same for another tick."""
+        """Return this action with its tick set to `tick`."""
         return self if tick == self.tick else self.replace(tick=tick)
 
     def replace(self, **values: Any) -> Self:
-        """Return the same action with other `values`."""
+        """Return a copy of this action with the given fields replaced."""
         return type(self)(**{**vars(self), **values})
 
     def rename_peers(self, names: Mapping[int, int]) -> Self:
-        """Return the same for other peers in place of these."""
+        """Return a copy of this action with peer numbers replaced as mapped by `names`."""
         fields = ((field, vars(self)[field.name]) for field in self.parameters())
         return self.replace(
             **{f.name: f.kind.rename_peers(v, names) for f, v in fields if v is not None}
@@ -114,19 +122,22 @@ class Action(FrozenValue):
     @classmethod
     @cache
     def verb(cls) -> str:
-        """The words that the line begins with: those of the class's name."""
+        """Return the words that begin the line, such as "FAIL REPLICAS" for `FailReplicas`."""
         return re.sub("(?<!^)(?=[A-Z])", " ", cls.__name__).upper()
 
     @classmethod
     @cache
     def parameters(cls) -> tuple[Parameter, ...]:
-        """Its parameters, in the order of the line."""
+        """Return the parameters of this kind of action, in the order in which a line has them."""
         hints = {name: hint for one in reversed(cls.__mro__) for name, hint in _hints(one).items()}
         return tuple(_field(cls, name, hints[name]) for name in cls._names[1:])
 
     @classmethod
     def usage(cls) -> tuple[str, ...]:
-        """Return the shortest and the longest example of the line, without its tick."""
+        """Return two example lines without a tick: a minimal line, and a line with all keywords.
+
+        There is only one example if the two are the same.
+        """
         needed = [f.format(f.kind.example) for f in cls.parameters() if not f.is_optional]
         short = cls.example or " ".join((cls.verb(), *needed))
         rest = [
@@ -136,7 +147,7 @@ class Action(FrozenValue):
 
     @classmethod
     def parse(cls, line: LineParser) -> Self:
-        """Return the action that `line` describes; raises `ScenarioError`."""
+        """Parse the rest of `line` as an action of this class, or raise `ScenarioError`."""
         return cls(line.tick, *cls._values(line))
 
     @classmethod
@@ -152,7 +163,7 @@ class Action(FrozenValue):
 
     @classmethod
     def _is_next(cls, place: int, line: LineParser) -> bool:
-        """Return whether the next word belongs to the parameter at `place`, not a later one."""
+        """Return whether the next word belongs to the parameter at `index` and not a later one."""
         field, *later = cls.parameters()[place:]
         if field.leading_words:
             return line.next_is(*field.leading_words)
@@ -160,7 +171,7 @@ class Action(FrozenValue):
 
     @property
     def text(self) -> str:
-        """The line without its tick."""
+        """The timeline line of this action without `AT` and the tick, such as "FAIL 3"."""
         values = vars(self)
         texts = [
             field.format(field.kind.format(values[field.name]))
@@ -174,22 +185,22 @@ class Action(FrozenValue):
 
     @property
     def peers(self) -> tuple[int, ...]:
-        """The peers that it names, which must be there."""
+        """The peers that this action names and that must already exist."""
         values = ((field.kind, vars(self)[field.name]) for field in self.parameters())
         return tuple(peer for kind, value in values if value for peer in kind.peers_in(value))
 
     def format_sentence(self, sentence: str) -> str:
-        """Return `sentence` with the described values of this action in place of `{parameter}`."""
+        """Replace each `{parameter}` in `sentence` with a description of that parameter's value."""
         texts = {
             field.name: field.kind.describe(vars(self)[field.name])
             for field in self.parameters()
-            if f"{{{field.name}" in sentence  # describing a group of thousands takes time
+            if f"{{{field.name}" in sentence  # Describing thousands of peers is slow.
         }
         return sentence.format_map(texts)
 
 
 def _field(cls: type[Action], name: str, hint: Any) -> Parameter:
-    """Return the field of an annotation, which is a `ParamType` and perhaps a meaning."""
+    """Build the `Parameter` for an annotation that has a `ParamType` and an optional meaning."""
     extras = list(_extras(hint))
     kind = next((extra for extra in extras if isinstance(extra, ParamType)), None)
     if kind is None:
@@ -200,7 +211,7 @@ def _field(cls: type[Action], name: str, hint: Any) -> Parameter:
 
 
 def _extras(hint: Any) -> Iterator[Any]:
-    """Yield the metadata of an annotation, also from inside `... | None`."""
+    """Yield the `Annotated` metadata of a type hint, including any inside `... | None`."""
     yield from getattr(hint, "__metadata__", ())
     for part in get_args(hint):
         yield from _extras(part)

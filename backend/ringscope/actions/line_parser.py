@@ -1,4 +1,4 @@
-"""Parse the words of a timeline line from left to right."""
+"""Split a timeline line into words, and parse them from left to right. Defines `ScenarioError`."""
 
 import re
 import unicodedata
@@ -20,7 +20,7 @@ T = TypeVar("T")
 
 #: The longest key or value, in characters.
 MAX_TEXT = 4000
-#: A word that the parser takes without quotes.
+#: Matches a word that the parser accepts without quotes.
 BARE_WORD = lazy_pattern(r'(?!(?i:via)\Z)[^\s"\\#]+')
 
 _WORD = lazy_pattern(r'\s*(?:(#.*)|"((?:[^"\\]|\\.)*)"(?=\s|$)|([^\s"]+)(?=\s|$))', re.DOTALL)
@@ -29,12 +29,15 @@ _ESCAPE = lazy_pattern(r"\\(.)", re.DOTALL)
 
 
 class ScenarioError(ValueError):
-    """Bad input: one sentence with file, line, what was expected and what to do.
+    """The user's input is invalid. The message gives the location, the problem and a fix.
 
-    reason: the sentence without its location; line: line number from 1, or None.
-    keys: the settings that its author may have meant to give there.
-    raised_at: the file and the line of a user's code that are to blame, if any are.
-    Further mistakes of the same file follow in the message, a line each.
+    If a file has several errors, the message has one line for each.
+
+    Attributes:
+        reason: The message without its location.
+        line: The line number in the input, counted from 1, or None.
+        keys: The settings that the author may have meant to write on that line.
+        raised_at: The (file, line) in the user's code that caused the error, or None.
     """
 
     def __init__(
@@ -53,19 +56,19 @@ class ScenarioError(ValueError):
 
     @classmethod
     def in_code(cls, where: tuple[str, int] | None, reason: str) -> Self:
-        """Return the error for a file and line of a user's code, which begin its sentence."""
+        """Create an error whose message starts with `where`, a (file, line) in the user's code."""
         return cls(f"{where[0]}:{where[1]}: {reason}" if where else reason, raised_at=where)
 
     def with_location(self, source: str, line: int | None = None) -> "ScenarioError":
-        """Return the same error with the location of the input."""
+        """Return a copy of this error whose message starts with the file `source` and `line`."""
         place = source if line is None else f"{source}, line {line}"
         return ScenarioError(self.reason, place, line, keys=self.keys, raised_at=self.raised_at)
 
-    at = with_location  # its name in release 0.6
+    at = with_location  # This was its name in release 0.6.
 
 
 class Token(NamedTuple):
-    """One word of a line; a quoted word is never a keyword."""
+    """One word of a timeline line. A quoted word is never treated as a keyword."""
 
     text: str
     quoted: bool = False
@@ -76,10 +79,13 @@ class Token(NamedTuple):
 
 
 class LineParser:
-    """Parser for the `words` after a `verb`.
+    """Consumes the `words` that follow the `verb` of a timeline line, from left to right.
 
-    usage_of: returns examples of the verb's line for error messages.
-    tick: of the line; ticks: length of the run (None: any); peers: highest number of a peer.
+    Args:
+        usage_of: Takes a verb and returns example lines, for error messages.
+        tick: The tick of the line.
+        peers: The highest valid peer number.
+        ticks: The length of the run, or None if it is not limited.
     """
 
     def __init__(
@@ -93,17 +99,23 @@ class LineParser:
     ) -> None:
         self.verb, self.words = verb, words
         self.tick, self.peers, self.ticks = tick, peers, ticks
-        self._after = ""  # the keyword before the next value
+        self._after = ""  # Names the preceding keyword in error messages.
         self._usage_of = usage_of
 
     def error(self, expected: str, found: str | None = None, advice: str = "") -> ScenarioError:
-        """Return the error that `found` is where `expected` should be."""
+        """Return an error which says that the verb needs `expected`, but the line has `found`.
+
+        The message ends with `advice`, which defaults to an example of a valid line.
+        """
         seen = "nothing" if found is None else shown(found)
         advice = advice or f"write {self._usage_of(self.verb)}"
         return ScenarioError(f"{self.verb} needs {expected}, found {seen}; {advice}")
 
     def read(self, text: str, expected: str, reader: Callable[..., T], *bounds: int) -> T:
-        """Return what a reader of `ringscope.intake.values` makes of `text`."""
+        """Return ``reader(text, *bounds)``, turning an `UnreadableError` into a `ScenarioError`.
+
+        `expected` describes a valid value for the error message.
+        """
         try:
             return reader(text, *bounds)
         except UnreadableError as error:
@@ -114,26 +126,29 @@ class LineParser:
         return bool(self.words) and any(map(self.words[0].is_keyword, keywords))
 
     def take_token(self, expected: str) -> Token:
-        """Take the next word; `expected` names it in the error if there is none."""
+        """Consume and return the next word, or raise an error that `expected` is missing."""
         if not self.words:
             raise self.error(expected)
         return self.words.pop(0)
 
     def expect_keyword(self, keyword: str, before: str) -> None:
-        """Take `keyword`, which must come next; `before` names what follows it."""
+        """Consume `keyword`, or raise `ScenarioError` if it is not the next word.
+
+        `before` describes the value that follows the keyword, for the error message.
+        """
         if not self.next_is(keyword):
             raise self.error(f"{keyword} and {before}", self.words[0].text if self.words else None)
         self._after = f" after {self.words.pop(0).text.upper()}"
 
     def take_until(self, *keywords: str) -> str:
-        """Take all words before one of `keywords` or the end of the line."""
+        """Consume the words before the first of `keywords`, or all, and join them with spaces."""
         ends = (n for n, word in enumerate(self.words) if any(map(word.is_keyword, keywords)))
         end = next(ends, len(self.words))
         taken, self.words = self.words[:end], self.words[end:]
         return " ".join(word.text for word in taken)
 
     def take_range(self, expected: str) -> str:
-        """Take a number or a range, which may have blanks around its sign."""
+        """Consume and return the text of a number or a range, such as `3`, `1-4` or `1 - 4`."""
         text = self.take_token(expected).text
         if self.words and re.fullmatch(rf"{RANGE_SIGN}\d*", self.words[0].text):
             text += f" {self.words.pop(0).text}"
@@ -142,13 +157,17 @@ class LineParser:
         return text
 
     def take_int(self, low: int, high: int, what: str) -> int:
-        """Take a whole number from `low` to `high`."""
+        """Consume an integer from `low` to `high` inclusive. `what` describes it in errors."""
         expected = f"{what} from {low} to {high}{self._after}"
         self._after = ""
         return self.read(self.take_token(expected).text, expected, read_whole, low, high)
 
     def take_text(self, what: str) -> str:
-        """Take a key or value; characters that a log line cannot show are rejected."""
+        """Consume a key or value. `what` describes it in errors.
+
+        Raises `ScenarioError` if it is missing, is too long, or has characters that a log cannot
+        show.
+        """
         word = self.take_token(what)
         if word.is_keyword("VIA"):
             raise self.error(f"{what} before VIA", word.text)
@@ -165,7 +184,7 @@ class LineParser:
         return word.text
 
     def expect_end(self) -> None:
-        """Refuse what is left over."""
+        """Raise `ScenarioError` if any words are left on the line."""
         if self.words:
             raise ScenarioError(
                 f"{self.verb} is complete before {shown(self.words[0].text)}; "
@@ -174,7 +193,7 @@ class LineParser:
 
 
 def tokenize(line: str) -> list[Token]:
-    """Split a line at blanks, keeping what is quoted together and leaving out its comment."""
+    """Split a line into words, keeping quoted text together and dropping any `#` comment."""
     words: list[Token] = []
     text, position = line.strip(), 0
     while position < len(text):
@@ -194,9 +213,10 @@ def tokenize(line: str) -> list[Token]:
 
 @lru_cache(maxsize=1024)
 def quote_word(text: str, is_key: bool = False) -> str:
-    """Return a key or value as a word that stands for exactly this text, also when it is typed.
+    """Return a key or value as one word of a timeline line, quoted if it could be misread.
 
-    A backslash keeps a character that would be composed with another, or dropped as invisible.
+    If Unicode normalisation would change the text, non-ASCII characters are escaped with a
+    backslash, so that parsing gives back exactly the same text.
     """
     if normalize(text) != text:
         return '"' + re.sub(r'["\\]|[^ -~]', r"\\\g<0>", text) + '"'
@@ -209,5 +229,5 @@ def quote_word(text: str, is_key: bool = False) -> str:
 
 
 def in_quotes(text: str) -> str:
-    """Return `text` as a quoted word."""
+    """Return `text` in double quotes, with its quotes and backslashes escaped."""
     return '"' + text.replace("\\", "\\\\").replace('"', '\\"') + '"'

@@ -1,7 +1,8 @@
-"""Client operations of the store: the line of each on the timeline, and its meaning.
+"""The store's client operations: create, read, update and delete.
 
-Store, explanations, stories, exports and the page read the meaning from `OPERATIONS`.  Only the
-checker of linearizability has its own, so that a mistake here cannot hide in the check.
+Each class defines both the timeline line of an operation and its meaning. The store, explanations,
+stories, exports and the dashboard all read the meaning from `OPERATIONS`. Only the linearizability
+checker has its own definition, so that it can catch a mistake made here.
 """
 
 from collections.abc import Sequence
@@ -10,7 +11,7 @@ from typing import Annotated, ClassVar, Literal, Self, dataclass_transform, get_
 from ringscope.actions.action import Action
 from ringscope.actions.param_types import Key, Text, Via
 
-#: The names of the classes below, in lower case; sentences use each as a verb and as a noun.
+#: The names of the classes below, in lower case. Messages use each as a verb and as a noun.
 OperationKind = Literal["create", "read", "update", "delete"]
 
 
@@ -19,52 +20,59 @@ class _Operations(dict[str, type["ClientOperation"]]):
         return _OTHERS[0]
 
 
-#: The class of each kind.  Any other kind is a workload's, and gets `actions.request.Request`.
+#: Maps each kind of operation to its class. Any other kind belongs to a workload, and gets
+#: `Request`.
 OPERATIONS = _Operations()
 _OTHERS: list[type["ClientOperation"]] = []
 
 
 @dataclass_transform(frozen_default=True, kw_only_default=True)
 class ClientOperation(Action):
-    """A client operation on one key; a subclass states how it differs from the defaults here.
+    """A client operation on one key. Subclasses override the class attributes that differ.
 
-    value: to store; for a read or delete the value that the course's driver prints beside the key.
-    via: the coordinator; None: a live member drawn at random.
-    The fields of a subclass are its *operands*: texts between key and value.
+    Any fields that a subclass adds are its *operands*. They are written between the key and the
+    value.
+
+    Attributes:
+        value: The value to store. For a read or delete, it only appears in the log, as with the
+            course's driver.
+        via: The peer that coordinates the operation, or None for a random live member.
     """
 
     key: Key
     value: Text | None = None
     via: Annotated[Via | None, "Whom the client asks; without it, a random live member."] = None
 
-    #: Whether the key must exist; else it must be absent.
+    #: Whether the key must exist. If False, the key must be absent.
     needs_key: ClassVar[bool] = True
-    #: Whether it changes the key; else it returns its value.
+    #: Whether the operation changes the key. If False, it returns the key's value.
     writes: ClassVar[bool] = True
-    #: Whether its write is a tombstone; else it is `value`.
+    #: Whether the operation writes a tombstone instead of `value`.
     deletes: ClassVar[bool] = False
-    #: Whether its write stays right if another value is stored between its query and its write.
+    #: Whether the write is still correct if another value is stored between its query and its
+    #: write.
     is_blind: ClassVar[bool] = False
 
-    #: What a client wants, in everyday words that begin with a regular verb.
+    #: The client's intent in everyday words, starting with a regular verb, such as "delete {key}".
     phrase: ClassVar[str]
-    #: The same after "asks peer 3", unless that is "to" and the phrase.
+    #: The words that follow "asks peer 3". If empty, "to" and `phrase` are used.
     plea: ClassVar[str] = ""
-    #: As in "operation 3 had written it".
+    #: The past participle, as in "operation 3 had written it".
     participle: ClassVar[str] = "written"
-    #: Why it fails, after "the key".
+    #: The reason why the operation can be refused, worded to follow "the key".
     refusal: ClassVar[str] = "does not exist"
 
-    # These follow from the rest of the class.
+    # `__init_subclass__` computes the following attributes.
     kind: ClassVar[str]
     operand_names: ClassVar[tuple[str, ...]]
-    #: Whether it writes `value`.
+    #: Whether the operation writes `value`.
     stores: ClassVar[bool]
-    #: Whether it needs the key to itself from its query to its write.
+    #: Whether the operation needs exclusive access to the key between its query and its write.
     is_exclusive: ClassVar[bool]
-    #: Whether it has an `allows` of its own, which looks at the key's value.
+    #: Whether the class overrides `allows` to inspect the key's value.
     compares: ClassVar[bool] = False
-    #: Rounds of an undisturbed success: the query and, if it writes, the write.
+    #: The number of message rounds in a fault-free success: the query, and the write if there is
+    #: one.
     rounds: ClassVar[int]
 
     def __init_subclass__(cls, of_store: bool = True) -> None:
@@ -87,29 +95,32 @@ class ClientOperation(Action):
 
     @classmethod
     def allows(cls, current: str | None, operands: Sequence[str]) -> bool:
-        """Return whether it is possible on a key with the `current` value (None: absent)."""
+        """Return whether the operation can succeed on a key whose value is `current`.
+
+        `current` is None if the key does not exist.
+        """
         return (current is not None) == cls.needs_key
 
     @classmethod
     def written(cls, current: str | None, value: str | None) -> str | None:
-        """Return what it stores in a key with the `current` value, if the client sent `value`."""
+        """Return the value to store, given the key's `current` value and the client's `value`."""
         return value
 
     @property
     def result(self) -> str | None:
-        """The value that it writes; None: a tombstone, or it does not write."""
+        """The value that this operation writes, or None if it deletes or does not write."""
         return self.value if self.stores else None
 
     @property
     def operands(self) -> tuple[str, ...]:
-        """The values of its own fields."""
+        """The values of the fields that the subclass adds, in the order of `operand_names`."""
         return tuple(vars(self)[name] for name in self.operand_names) if self.operand_names else ()
 
     @classmethod
     def of(
         cls, tick: int, key: str, operands: Sequence[str], value: str | None, via: int | None
     ) -> Self:
-        """Return the operation with these parts, as events report them."""
+        """Create an operation of this class from the separate values that events store."""
         return cls(*(tick, key, *operands, value, via))  # type: ignore[arg-type]
 
 

@@ -1,7 +1,8 @@
-"""Types of values on a line: an annotated field is parsed, formatted, described and shown in forms.
+"""The types of the parameters of timeline actions.
 
-`every: Ticks` is parsed from `EVERY 4`, formatted the same way, described as "4 ticks", and has a
-number field on the page.
+A type defines how a value is parsed, formatted, described and entered in a form. For example, the
+field `every: Ticks` is parsed from `EVERY 4`, formatted in the same way, described as "4 ticks",
+and shown as a number input in the dashboard.
 """
 
 import re
@@ -14,10 +15,10 @@ from ringscope.actions.line_parser import LineParser, ScenarioError, quote_word
 from ringscope.intake.values import read_peers, read_probability, read_range, read_whole
 from ringscope.phrasing import join_words, verb
 
-#: Limit for the length of a run, and for every duration on a line.
+#: The maximum length of a run in ticks, which also limits every duration on a timeline line.
 MAX_TICKS = 100_000
 
-#: Kind of input field; see `FaultField`.
+#: The kinds of input fields in a form. See `FaultField`.
 FieldKind = Literal[
     "peer",
     "newcomer",
@@ -36,15 +37,22 @@ FieldKind = Literal[
 
 
 class FaultField(msgspec.Struct, frozen=True):
-    """One field of the form of a fault, in the order of the line.
+    """One input field of the form for a fault. The fields are in the order of the timeline line.
 
-    The line has `before` and the value, separated by a blank, or neither if it is `optional` and
-    empty.  The two sides of links (`FROM` and `TO`, `BETWEEN` and `AND`) are given or left out
-    together.  `kind` decides what may be entered: `peer` a number, `newcomer` the number of a
-    joining peer, `peers` numbers and ranges such as `1,4-6`, or ALL or OTHERS, `groups` numbers and
-    ranges separated by `|`, `probability` a number from 0 to 1, `ticks` a number of ticks, `offset`
-    one that may be negative, `range` one or a range such as `1-4`, `until` a tick, `key` a key,
-    `count` a number, `message` a kind of message, `receivers` numbers and ranges.
+    To build the line, write `before` and the value, separated by a space. Omit both if the field is
+    `optional` and empty. The two sides of a set of links (`FROM` and `TO`, or `BETWEEN` and `AND`)
+    must be given or omitted together.
+
+    `kind` decides what may be entered:
+
+    - `peer`, `newcomer`: the number of an existing peer, or of a peer that joins.
+    - `receivers`: peer numbers and ranges, such as `1,4-6`.
+    - `peers`: the same, or ALL or OTHERS.
+    - `groups`: several lists of peer numbers and ranges, separated by `|`.
+    - `probability`: a number from 0 to 1.
+    - `ticks`, `offset`: a number of ticks. An offset may be negative.
+    - `range`: a number of ticks, or a range such as `1-4`.
+    - `until`, `key`, `count`, `message`: a tick, a key, a number, or a kind of message.
     """
 
     name: str
@@ -56,13 +64,16 @@ class FaultField(msgspec.Struct, frozen=True):
 
 
 class ParamType:
-    """How one type of value is parsed, formatted, described and asked for.
+    """Defines how one type of parameter is parsed, formatted, described and entered in a form.
 
-    expected: its name in error messages; input_kind: its field in a form.
-    keyword: whether the name of the parameter precedes it, as in `UNTIL 300`.  Otherwise
-    `leading_words` has the words of which one must come first, if any.
-    word: the keyword, if it is not that name.
-    meaning: of that keyword; words: keywords inside the value, with their meaning.
+    Attributes:
+        input_kind: The kind of form field for the value, or None for no single field.
+        expected: A description of the value for error messages, such as "a peer".
+        keyword: Whether a keyword precedes the value, as in `UNTIL 300`.
+        word: That keyword, if it is not the parameter's name in upper case.
+        meaning: An explanation of that keyword.
+        leading_words: For a type without a keyword, the words with which a value can begin, if any.
+        words: Maps the keywords inside a value to their explanations.
     """
 
     input_kind: FieldKind | None = None
@@ -75,35 +86,38 @@ class ParamType:
     words: ClassVar[Mapping[str, str]] = {}
 
     def parse(self, line: LineParser) -> Any:
-        """Take the value from `line`; raises `ScenarioError` if another word is there."""
+        """Consume a value of this type from `line`, or raise `ScenarioError` if it is invalid."""
         raise NotImplementedError
 
     def format(self, value: Any) -> str:
-        """Return the words for a value that `read` understands."""
+        """Format `value` as it is written on a timeline line, so that `parse` can read it back."""
         return str(value)
 
     def describe(self, value: Any) -> str:
-        """Return the words for a value in a sentence."""
+        """Format `value` for use in a sentence, such as "4 ticks"."""
         return self.format(value)
 
     def short_label(self, value: Any) -> str:
-        """Return the amount in as few characters as possible; empty if the value is no amount."""
+        """Return a very short label for `value`, such as "+3", or "" if the type has none."""
         return ""
 
     def peers_in(self, value: Any) -> Iterable[int]:
-        """Return the peers that a value names, which must be there."""
+        """Return the peers that `value` names and that must already exist."""
         return ()
 
     def rename_peers(self, value: Any, names: Mapping[int, int]) -> Any:
-        """Return the same value with other peers in place of these."""
+        """Return `value` with its peer numbers replaced according to the mapping `names`."""
         return value
 
     def keyword_for(self, name: str) -> str:
-        """Return the word before the value of a parameter with this name; may be empty."""
+        """Return the keyword before the value of the parameter `name`, or an empty string."""
         return (self.word or name.upper()) if self.keyword else ""
 
     def form_fields(self, name: str, value: Any, optional: bool) -> Iterator[FaultField]:
-        """Yield its form fields; `value`: an example, None for the default one."""
+        """Yield the form fields for the parameter `name`.
+
+        `value` is shown as the example. If it is None, the type's own example is used.
+        """
         if self.input_kind is not None:
             label = self.label.format(name=name).capitalize()
             before = self.keyword_for(name)
@@ -309,10 +323,10 @@ class FlagType(ParamType):
 
 
 class LinkSet(NamedTuple):
-    """The links from one of `sources` to one of `targets`; with `both` also those back.
+    """The network links from `sources` to `targets`, and also the reverse links if `both`.
 
-    None means all peers or, on the side named by `others`, all peers that the other side does not
-    name.  They are not listed by number, since peers may join later.
+    A side that is None means all peers. If `others` names that side, it means all peers that are
+    not on the opposite side. These peers are not listed by number, because more may join later.
     """
 
     sources: tuple[int, ...] | None
@@ -326,7 +340,7 @@ class LinkSet(NamedTuple):
         return f"{first} {here} {between} {there}"
 
     def connects(self, source: int, target: int) -> bool:
-        """Return whether the link from `source` to `target` is one of them."""
+        """Return whether this set contains the link from `source` to `target`."""
         return self._leads(source, target) or (self.both and self._leads(target, source))
 
     def _leads(self, source: int, target: int) -> bool:
@@ -339,13 +353,17 @@ class LinkSet(NamedTuple):
 
     @property
     def keywords(self) -> tuple[str, str]:
-        """The words before the one side and before the other."""
+        """The keywords before the two sides on a line: FROM and TO, or BETWEEN and AND."""
         return ("BETWEEN", "AND") if self.both else ("FROM", "TO")
 
     def format_sides(
         self, name: Callable[[Sequence[int]], str], all_peers: str, others: str
     ) -> tuple[str, str]:
-        """Return the words for both sides."""
+        """Return the texts for the sources and for the targets.
+
+        `name` formats a list of peers. `all_peers` and `others` are the texts for a side that means
+        all peers, or all other peers.
+        """
         here, there = self.sources, self.targets
         return (
             name(here) if here else others if self.others == "sources" else all_peers,
@@ -466,7 +484,7 @@ class GroupsType(ParamType):
         words = line.take_until("UNTIL")
         if not words:
             raise line.error(self.expected)
-        named: set[int] = set()  # a peer can be in one group only
+        named: set[int] = set()  # A peer can only be in one group.
         expected = f"groups of peers from 1 to {line.peers}"
         return tuple(parse_peers(line, part, expected, named) for part in re.split("[|｜]", words))
 
@@ -484,7 +502,10 @@ class GroupsType(ParamType):
 
 
 def parse_peers(line: LineParser, text: str, expected: str, named: set[int]) -> tuple[int, ...]:
-    """Return the peers of `1,2,5-8`; raises `ScenarioError` if one is in `named` already."""
+    """Parse a list of peers such as `1,2,5-8`, and add the peers to the set `named`.
+
+    Raises `ScenarioError` if the list is invalid or a peer is already in `named`.
+    """
     if not text:
         raise line.error(expected)
     peers: list[int] = []
@@ -501,7 +522,7 @@ def _renamed(peers: Iterable[int], names: Mapping[int, int]) -> tuple[int, ...]:
 
 
 def format_ranges(peers: Sequence[int], least: int) -> list[str]:
-    """Return a list of peers as words; `least` or more consecutive ones become a range."""
+    """Return `peers` as strings, writing `least` or more consecutive numbers as a range."""
     found: list[list[int]] = []
     for peer in peers:
         if found and peer == found[-1][-1] + 1:
@@ -515,12 +536,12 @@ def format_ranges(peers: Sequence[int], least: int) -> list[str]:
 
 
 def peer_ranges(peers: Sequence[int]) -> str:
-    """Return peers as on a line: `1,2,5-8`."""
+    """Format `peers` for a timeline line, as in `1,2,5-8`."""
     return ",".join(format_ranges(peers, 3))
 
 
 def describe_peers(peers: Sequence[int]) -> str:
-    """Return peers as in a sentence: `peers 1-3, 7 and 9`."""
+    """Format `peers` for a sentence, as in `peers 1-3, 7 and 9`."""
     return f"{verb(len(peers), 'peer', 'peers')} {join_words(format_ranges(sorted(peers), 3))}"
 
 
@@ -547,4 +568,4 @@ Links = Annotated[LinkSet, LinksType()]
 Groups = Annotated[tuple[tuple[int, ...], ...], GroupsType()]
 
 
-Kind = ParamType  # its name in release 0.6
+Kind = ParamType  # This was its name in release 0.6.

@@ -1,4 +1,4 @@
-"""An operation of a node's workload.  One class serves all, since a line says all about it."""
+"""`Request`, the single action class for all operations of a user's workload."""
 
 from functools import lru_cache
 from typing import Any, Self
@@ -9,10 +9,12 @@ from ringscope.actions.operations import ClientOperation
 
 
 class Request(ClientOperation, of_store=False):
-    """A client asks for the operation `kind` with the arguments `words`.
+    """A client's request for the workload operation `kind`, with the arguments `words`.
 
-    key: the object that it concerns; only with `has_key` is that on the line.
-    writes: whether it may change the object.
+    Attributes:
+        key: The name of the object that the operation acts on.
+        has_key: Whether the key is written on the timeline line.
+        writes: Whether the operation may change the object.
     """
 
     kind: str  # type: ignore[misc]
@@ -24,12 +26,15 @@ class Request(ClientOperation, of_store=False):
 
     @classmethod
     def parameters(cls) -> tuple[Parameter, ...]:  # type: ignore[override]
-        """Only `via`: the workload knows the others."""
+        """Return only the parameter `via`, because the workload defines all others."""
         return ClientOperation.parameters()[-1:]
 
     @classmethod
     def parse(cls, line: LineParser) -> Self:
-        """Return what a line says to one who does not know the workload, as of a recording."""
+        """Parse a request without knowing its workload, for example when reading a recording.
+
+        All words before `VIA` become arguments, and the key is left empty.
+        """
         words = []
         while line.words and not line.next_is("VIA"):
             words.append(line.take_text("an argument"))
@@ -38,33 +43,33 @@ class Request(ClientOperation, of_store=False):
 
     @classmethod
     def parse_via(cls, line: LineParser) -> int | None:
-        """Take the end of a line: nothing, or `VIA` and a peer."""
+        """Consume the optional `VIA <peer>` at the end of `line`, and return the peer or None."""
         via: int | None
         [via] = cls._values(line)
         return via
 
     def replace(self, **values: Any) -> Self:
-        """Return the same with other `values`; an object without a key keeps its name."""
+        """Return a copy with the given fields replaced. `key` is kept unless `has_key` is True."""
         return super().replace(**values if self.has_key else values | {"key": self.key})
 
     @property
     def operands(self) -> tuple[str, ...]:
-        """Its arguments."""
+        """The arguments of the operation, which are the same as `words`."""
         return self.words
 
     @property
     def request(self) -> str:
-        """Its line without tick and `VIA`, and with the verb in lower case: `write x 3`."""
+        """The operation in lower case with its key and arguments, such as `write x 3`."""
         return request_text(self.kind, (self.key, *self.words) if self.has_key else self.words)
 
     @property
     def text(self) -> str:
-        """The line without its tick."""
+        """The timeline line without `AT` and the tick, such as `WRITE x 3 VIA 2`."""
         via = f" VIA {self.via}" if self.via else ""
         return self.kind.upper() + self.request[len(self.kind) :] + via
 
 
 @lru_cache(maxsize=1024)
 def request_text(kind: str, words: tuple[str, ...]) -> str:
-    """Return `Request.request` of an operation; `words` begin with its key, if it has one."""
+    """Format an operation as in `write x 3`. `words` are its key, if any, and its arguments."""
     return " ".join([kind, *(quote_word(word, is_key=True) for word in words)])

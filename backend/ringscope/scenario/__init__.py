@@ -1,4 +1,10 @@
-"""A `.conf` as one frozen value, with its timeline of actions."""
+"""Parse a `.conf` file into a `Scenario`: the immutable settings and timeline of a run.
+
+Start reading with `scenario`, which has `Scenario`, `load_scenario` and `parse_scenario`. A text is
+first normalised by `spelling` and then split into entries by `conf_syntax`. `settings` lists the
+settings, `capabilities` describes what each kind of peer supports, and `rules` numbers the versions
+of the simulation's behaviour.
+"""
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.scenario.scenario import (

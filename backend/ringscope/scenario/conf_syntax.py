@@ -1,15 +1,15 @@
-"""The plain syntax of a `.conf`: `KEY: value` pairs and `AT` lines, each with its line number.
+"""Parse the strict ("plain") syntax of a `.conf` into `KEY: value` pairs and `AT` lines.
 
-The course's program reads its five settings with formatted scans, so the format is free: any white
-space (none, tabs, line ends of any system) may follow the colon, a value may be on the next line,
-and `MAX_NNB: 10CRUD_TEST: READ` is two pairs.  All of that is accepted.  In addition settings may
-be in any order, with `#` comments, blank lines, a byte order mark, and lines that begin with `AT`.
+The course's program reads its five settings with `fscanf`-style scans, so we accept everything that
+it does. Any white space or none may follow the colon, a value may be on the next line, and
+`MAX_NNB: 10CRUD_TEST: READ` is two pairs. We also accept settings in any order, `#` comments, blank
+lines, a byte order mark, and timeline lines, which begin with `AT`.
 
-The course's program ignores everything after the word that follows `CRUD_TEST:`.  Here other
-settings may follow.  But in a file written for the course (its settings, in its order), text after
-it that looks neither like a setting nor like an `AT` line is ignored, too.
+The course's program ignores everything after the value of `CRUD_TEST`. We allow more settings
+there. But if a file has only the course's settings, in the course's order, we too ignore trailing
+text that looks like neither a setting nor an `AT` line.
 
-Stored runs depend on this syntax.  Other ways to write a line belong into `spelling`.
+Stored runs depend on this syntax, so do not extend it. Add new ways to write a line to `spelling`.
 """
 
 import re
@@ -25,7 +25,7 @@ from ringscope.scenario.settings import SETTINGS, Setting
 
 #: The course's settings, in the order in which its program reads them.
 COURSE_KEYS = ("MAX_NNB", "SINGLE_FAILURE", "DROP_MSG", "MSG_DROP_PROB", "CRUD_TEST")
-#: What settings are called elsewhere; the first is in the text of the assignment.
+#: Other common names of settings, for "did you mean" hints. The first is in the assignment's text.
 _SYNONYMS = {
     "MSGDROP": "MSG_DROP_PROB", "LOSS": "MSG_DROP_PROB", "NODES": "MAX_NNB", "NUMNODES": "MAX_NNB",
     "MAXNODES": "MAX_NNB", "R": "READ_QUORUM", "W": "WRITE_QUORUM", "RF": "REPLICAS",
@@ -38,7 +38,7 @@ _AMBIGUOUS = {
     "QUORUM": ("READ_QUORUM", "WRITE_QUORUM"),
     "TIMEOUT": ("OPERATION_TIMEOUT", "T_FAIL"),
 }
-#: After so many mistakes a file is read no further.
+#: Parsing stops after this many errors in one file.
 MAX_ERRORS = 100
 
 _NAMES = "|".join(sorted(SETTINGS, key=len, reverse=True))
@@ -49,16 +49,20 @@ _KEYLIKE = lazy_pattern(r"([^\s:]{1,60}(?:[ \t]+[^\s:]{1,60}){0,3})[ \t]*:")
 _TIMELINE = lazy_pattern(r"(?:AT(?=\s|$)|[Aa][Tt](?=[ \t]+\d))[^\n]*")
 _WORD = lazy_pattern(r"\S+")
 
-#: Called before each line is parsed or written: a server lets other requests run during a long
-#: text.
+#: Called before each line is parsed or written, so that a server can handle other requests while it
+#: processes a long text.
 yield_hook: ContextVar[Callable[[], object]] = ContextVar("between_lines", default=lambda: None)
 
 
 class ErrorCollector:
-    """Collects the errors of the file `source`.
+    """Collects the errors and notes from parsing the file named `source`.
 
-    The first one is raised, unless they are to be kept: then `errors` has up to `MAX_ERRORS`.
-    notes: by line, what was assumed; each continues the name of the file.
+    If `keep` is False, the first error is raised. Otherwise up to `MAX_ERRORS` are stored in
+    `errors`, and the next one is raised.
+
+    Attributes:
+        notes: Maps a line number to a note on how that line was interpreted. Line 0 stands for the
+            whole file. Each note is worded to follow the name of the file.
     """
 
     def __init__(self, source: str, keep: bool = False) -> None:
@@ -68,24 +72,27 @@ class ErrorCollector:
         self._keep = keep
 
     def add(self, complaint: ScenarioError, line: int | None = None) -> None:
-        """Raise or keep `complaint`, with its location."""
+        """Add the file name and `line` to an error, and then store or raise it."""
         placed = complaint.with_location(self._source, line)
         if not self._keep or len(self.errors) == MAX_ERRORS:
             raise placed from None
         self.errors.append(placed)
 
     def note(self, assumption: str, line: int = 0) -> None:
-        """Keep the first assumption about `line`, or about the file."""
+        """Record how `line` was interpreted, unless it has a note already. Line 0 is the file."""
         self.notes.setdefault(line, f"line {line}: {assumption}" if line else assumption)
 
     def at_line(self, line: int) -> "_AtLine":
-        """Return a context that reports errors raised inside as errors of `line`."""
+        """Return a context manager that collects any `ScenarioError` as an error of `line`."""
         yield_hook.get()()
         return _AtLine(self, line)
 
 
 class _AtLine(msgspec.Struct):
-    """No `contextmanager`, which takes four times as long, three times for each line."""
+    """The context manager of `ErrorCollector.at_line`.
+
+    It is entered three times per line, and `contextlib.contextmanager` is four times slower.
+    """
 
     complaints: ErrorCollector
     line: int
@@ -101,9 +108,15 @@ class _AtLine(msgspec.Struct):
 
 
 class ConfEntry(msgspec.Struct, frozen=True, gc=False):
-    """One pair, or with `key` None a whole `AT` line; `line` counts from 1.
+    """One `KEY: value` pair or one `AT` line of a `.conf`.
 
-    start, end: slice of the value in the normalized text; key_start: where the entry begins.
+    Attributes:
+        key: The name of the setting, or None for an `AT` line.
+        value: The value of the setting, or the whole `AT` line.
+        line: The line number, counted from 1.
+        start: The offset of the value in the result of `normalize_text`.
+        end: The offset just after the value.
+        key_start: The offset at which the whole entry begins.
     """
 
     key: str | None
@@ -122,11 +135,13 @@ def normalize_text(text: str) -> str:
 def parse_entries(
     text: str, complaints: ErrorCollector, settings: Mapping[str, Setting] | None = None
 ) -> Iterator[ConfEntry]:
-    """Split the text of a `.conf` into its pairs and `AT` lines, in the order of the file.
+    """Split the text of a `.conf` into its `KEY: value` pairs and `AT` lines, in file order.
 
-    Reports text that is neither, settings without a value, and settings given twice.  If errors are
-    kept, it continues after the pair or on the next line.
-    settings: those that it may have; None: also any constant of a node, for a text that is valid.
+    Unrecognised text, settings without a value and duplicate settings are reported to `complaints`.
+    If that does not raise, parsing continues after the pair or on the next line.
+
+    `settings` are the allowed settings. If it is None, any upper-case key is accepted, because it
+    may be a constant of a node. Use that only for text that is known to be valid.
     """
     known = settings or SETTINGS
     text = normalize_text(text)
@@ -165,7 +180,10 @@ def parse_entries(
 
 
 def suggest_key(name: str, settings: Mapping[str, Setting] = SETTINGS) -> str:
-    """Return the setting that `name` most likely means, or an empty string."""
+    """Return the setting that was probably meant by `name`, or an empty string.
+
+    For an ambiguous name, the result names both candidates, as in "MAX_NNB or REPLICAS".
+    """
     return " or ".join(_meant_keys(name, settings))
 
 
@@ -206,18 +224,20 @@ def _value(text: str, key: re.Match[str], known: Mapping[str, Setting]) -> re.Ma
 
 
 def _comes_next(name: str, seen: dict[str, int]) -> bool:
-    """Return whether the course's program, which reads in order, would still find this."""
+    """Return whether `name` is a course setting that the course reads after all `seen` ones."""
     if name not in COURSE_KEYS:
         return False
     return all(COURSE_KEYS.index(name) > COURSE_KEYS.index(key) for key in seen)
 
 
 def _is_remark(text: str, position: int) -> bool:
-    """Return whether the next word cannot be meant as a setting."""
+    """Return whether the text at `position` is clearly a remark, and not a mistyped setting."""
     keylike = _KEYLIKE.match(text, position)
-    # Remarks of the course's files may speak of rules and nodes; these settings are younger.
+    # Remarks in the course's files may contain the words "rules" and "node", which became settings
+    # only later.
     younger = {"RULES", "NODE"}
-    if keylike:  # not by `suggest_key`: better advice must not refuse a stored text
+    # We avoid `suggest_key`, because improving its hints must never invalidate a stored text.
+    if keylike:
         name = re.sub(r"[\s-]+", "_", keylike[1]).upper()
         from difflib import get_close_matches
 
@@ -270,9 +290,10 @@ def _stray(text: str, position: int, settings: Mapping[str, Setting]) -> Scenari
 
 
 def with_value(text: str, key: str, value: str | None) -> str:
-    """Return the valid text of a `.conf` with this value of `key`, in place or at the end.
+    """Return the `.conf` text with `key` set to `value`, replacing it in place or appending it.
 
-    value: None removes the setting.  The result has Unix line ends and no byte order mark.
+    A `value` of None removes the setting. `text` must be valid. The result has Unix line ends and
+    no byte order mark.
     """
     found = next(
         (entry for entry in parse_entries(text, ErrorCollector("")) if entry.key == key), None
@@ -285,7 +306,7 @@ def with_value(text: str, key: str, value: str | None) -> str:
 
 
 def with_timeline(text: str, lines: Iterable[str]) -> str:
-    """Return the valid text of a `.conf` with these `AT` lines instead of its own."""
+    """Return the `.conf` text with its `AT` lines replaced by `lines`. `text` must be valid."""
     mine = [entry for entry in parse_entries(text, ErrorCollector("")) if entry.key is None]
     text = normalize_text(text)
     starts, ends = [0, *(one.end + 1 for one in mine)], [*(one.start for one in mine), len(text)]
@@ -294,5 +315,5 @@ def with_timeline(text: str, lines: Iterable[str]) -> str:
 
 
 def with_final_newline(text: str) -> str:
-    """Return `text` with a newline at its end."""
+    """Return `text` with a newline added if it is not empty and does not end with one."""
     return text + "\n" if text and not text.endswith("\n") else text

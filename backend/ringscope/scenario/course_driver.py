@@ -1,7 +1,8 @@
-"""The course's schedules: the actions of its driver and of its failure injector.
+"""Generate the actions that the course's test driver performs: operations, crashes and loss.
 
-Ticks are the course's own.  A cluster too large to have settled by the insert tick (more than 200
-peers, if four start per tick) gets the whole schedule later.
+The ticks are the same as in the course. If a cluster is too large to have finished joining when the
+keys are inserted, the whole schedule is delayed. With four peers starting per tick, this happens
+above 200 peers.
 """
 
 import numpy as np
@@ -13,6 +14,7 @@ from ringscope.faults.peers import FailBystander, FailHalf, FailRandom, FailRepl
 from ringscope.randomness import draw_many, stream_key
 from ringscope.scenario.scenario import INSERT_TICK, Scenario
 
+#: The first tick in which `DROP_MSG` loses messages, and the first in which it no longer does.
 LOSS_TICKS = (51, 301)
 CRASH_TICK = 100
 TEST_TICKS = (150, 175, 225, 275, 285)
@@ -20,18 +22,18 @@ TEST_TICKS = (150, 175, 225, 275, 285)
 CONSONANTS, VOWELS = (np.frombuffer(one, np.uint8) for one in (b"lmnrstkbdfv", b"aeiou"))
 VALUES = [f"value{number}" for number in range(100)]
 INVALID_KEY = "invalidKey"
-#: More would soon use up the words of five letters.
+#: Above this many keys, we use seven letters, because five-letter keys would soon run out.
 FEW_KEYS = 10_000
-#: Words of a log that could contain a key.
+#: Words that appear in the log and that could contain a generated key as a substring.
 LOGGED_WORDS = f"coordinator delete removed {INVALID_KEY}"
 
 
 def test_pairs(scenario: Scenario, seed: int) -> list[tuple[str, str]]:
-    """Return the test keys, all different, with their values, in byte order of the key.
+    """Generate the distinct (key, value) pairs of the course's CRUD test, sorted by key.
 
-    Keys can be said aloud, such as *kadom*.  They have five letters, as the course's, or seven if
-    there are many.  The course's grader searches whole lines for keys and for test ticks, so keys
-    have no digits, and a key that is part of a word in the log is drawn again.
+    Keys are pronounceable, such as *kadom*. They have five letters as in the course, or seven if
+    there are many. The course's grader searches whole log lines for keys and tick numbers. So keys
+    contain no digits, and a key that is part of another word in the log is replaced.
     """
     length = 5 if scenario.keys <= FEW_KEYS else 7
     pairs: dict[str, str] = {}
@@ -51,7 +53,11 @@ def test_pairs(scenario: Scenario, seed: int) -> list[tuple[str, str]]:
 
 
 def course_timeline(scenario: Scenario, seed: int) -> list[Action]:
-    """Return the actions of the course's driver and failure injector in this scenario, in order."""
+    """Return the operations and faults that the course's driver performs in this scenario.
+
+    They follow from the settings `CRUD_TEST`, `DROP_MSG` and `SINGLE_FAILURE`. The list is not
+    sorted by tick, but the actions of any one tick are in the order in which they apply.
+    """
     later = scenario.schedule_delay
     actions: list[Action] = []
     if scenario.crud_test is not None:
@@ -59,7 +65,8 @@ def course_timeline(scenario: Scenario, seed: int) -> list[Action]:
         actions += [Create(INSERT_TICK + later, key, value, None) for key, value in pairs]
         actions += _crud_test(scenario.crud_test, pairs, later)
     offered = scenario.capabilities
-    if offered.workload or not offered.has_clients:  # no store, such as a failure detector alone
+    # These peers are not a key-value store. They may be just a failure detector, for example.
+    if offered.workload or not offered.has_clients:
         actions = [one for one in actions if not isinstance(one, ClientOperation)]
     if scenario.drop_messages:
         first, end = LOSS_TICKS
@@ -83,7 +90,7 @@ def _crud_test(test: str, pairs: list[tuple[str, str]], later: int) -> list[Acti
 
 
 def _deletes(pairs: list[tuple[str, str]], tick: int) -> list[Action]:
-    """Delete all keys from the second to the fifty-first, then one that does not exist."""
+    """Return deletes for the 2nd to the 51st key, followed by one for a key that does not exist."""
     valid = [Delete(tick, *pair) for pair in pairs[1:51]]
     return [*valid, Delete(tick, INVALID_KEY)]
 
@@ -91,7 +98,10 @@ def _deletes(pairs: list[tuple[str, str]], tick: int) -> list[Action]:
 def _failing_replicas(
     kind: type[ClientOperation], key: str, value: str | None, invalid_value: str | None, later: int
 ) -> list[Action]:
-    """Operate on one key while ever more of its replicas crash: the steps 1, 2, 3.1, 3.2, 4, 5."""
+    """Return the course's READ or UPDATE test, which uses one key while its replicas crash.
+
+    The operations are the course's steps 1, 2, 3.1, 3.2, 4 and 5.
+    """
     one, two, three, repaired, last = (tick + later for tick in TEST_TICKS)
 
     def operate(tick: int) -> Action:

@@ -1,6 +1,8 @@
-"""Words of a scenario that are accepted, and do not do what they seem to: a note names each.
+"""Warn about parts of a scenario that are valid but do not have the effect that they suggest.
 
-These are the ones that show before a run.  The verdict `faults` names those that only a run shows.
+An example of such an "idle word" is `FANOUT: 5` for a node that never reads that setting. This
+module finds the cases that are visible before a run. The verdict `faults` reports those that only a
+run reveals.
 """
 
 import re
@@ -23,16 +25,17 @@ from ringscope.scenario.settings import SETTINGS, ScenarioSettings
 if TYPE_CHECKING:
     from ringscope.nodes.loading.code import NodeCode
 
-#: Levels of consistency, as clients of Cassandra, Riak and MongoDB name them.
+#: Matches consistency levels as clients of Cassandra, Riak and MongoDB write them.
 _LEVEL = lazy_pattern(
     r"(?i)((CL|CONSISTENCY|LEVEL|[RW])[=:]\w+"
     r"|((LOCAL|EACH)_)?(ONE|TWO|THREE|ANY|ALL|QUORUM|MAJORITY|SERIAL))"
 )
-#: The values that the course's driver logs beside a key; Ringscope spells its tests out with them.
+#: Matches the values that the course's driver logs next to a key. They get no note, because
+#: Ringscope itself writes them when it turns a course test into `AT` lines.
 _OF_THE_DRIVER = lazy_pattern(r"value\d+")
 #: The course's files have this `MSG_DROP_PROB` even with `DROP_MSG: 0`.
 _USUAL_LOSS = 0.1
-#: What code calls its own constant for a setting, besides the name of that.
+#: Other names that users' code commonly gives to its own constant for a setting.
 _CONSTANTS = {
     "T_FAIL": ("TFAIL",),
     "T_CLEANUP": ("TCLEANUP", "TREMOVE", "T_REMOVE"),
@@ -42,7 +45,12 @@ _CONSTANTS = {
 
 
 class IdleWords(NamedTuple):
-    """The parts of a `Scenario` that decide which of its words are idle."""
+    """Finds the settings and timeline words of a scenario that have no effect, and writes notes.
+
+    Attributes:
+        offered: The features that the peers support.
+        lines: The line number of each action in `timeline`.
+    """
 
     settings: ScenarioSettings
     offered: Capabilities
@@ -51,14 +59,15 @@ class IdleWords(NamedTuple):
     lines: Sequence[int]
 
     def note_settings(self, names: Iterable[str]) -> list[str]:
-        """Return a note for each of these settings that is not read, whatever its value."""
+        """Return a note for each setting in `names` that has no effect, whatever its value is."""
         unread = self._unread_settings()
         return [f"sets {name}, {unread[name]}" for name in names if name in unread]
 
     def note_all(self, given: Collection[str], noted: Collection[int]) -> list[str]:
-        """Return the notes on a scenario; each continues the name of its file.
+        """Return the notes on all settings and actions. Each is worded to follow the file's name.
 
-        given: the settings in its text.  noted: the lines that have a note already.
+        `given` are the settings that appear in the text. `noted` are the numbers of the lines that
+        already have a note.
         """
         first: dict[str, int] = {}
         for line, action in zip(self.lines, self.timeline, strict=True):
@@ -87,7 +96,10 @@ class IdleWords(NamedTuple):
         return f"{logged}; the setting {quorum} decides how many replicas it needs"
 
     def _is_chosen(self, name: str, given: Collection[str]) -> bool:
-        """Return whether the writer of a file expects the peers to follow its value."""
+        """Return whether the setting `name` looks deliberately chosen, so that it deserves a note.
+
+        A value that merely repeats a default does not.
+        """
         if name in self.offered.constants or name not in SETTINGS:
             return True
         field, offered = SETTINGS[name].field, self.offered
@@ -100,13 +112,14 @@ class IdleWords(NamedTuple):
             return False
         is_raised = name == "T_CLEANUP" and value > ScenarioSettings.t_cleanup
         if is_raised and offered.unread.get(name) and "T_FAIL" not in given:
-            # That is the way to give a slow node more time, and misleads only beside a namesake.
+            # Raising T_CLEANUP is the normal way to give a slow node more time. It is misleading
+            # only if the node has its own constant of that name.
             is_nodes_own = f"{name}: {value}\n" in (getattr(self.code, "scenario", None) or "")
             return bool(find_constant(self.code, (name,))) and not is_nodes_own
         return True
 
     def _unread_settings(self) -> Mapping[str, str]:
-        """Return by setting that the peers do not follow the rest of its note."""
+        """Map each setting that has no effect to the reason, worded to follow "sets NAME, "."""
         offered, unread = self.offered, dict[str, str]()
         for name in filter(SETTINGS.__contains__, offered.unread):
             own = find_constant(self.code, (name, *_CONSTANTS.get(name, ())))
@@ -120,7 +133,7 @@ class IdleWords(NamedTuple):
         aims_at_replicas = self.settings.crud_test in ("READ", "UPDATE") or any(
             isinstance(one, FailReplicas | FailBystander) for one in self.timeline
         )
-        if aims_at_replicas:  # then these choose who crashes
+        if aims_at_replicas:  # Then these settings decide which peers crash.
             for name in "REPLICAS", "VIRTUAL_NODES", "KEYS":
                 unread.pop(name, None)
         if self.settings.membership == "ALL_TO_ALL":
@@ -133,19 +146,23 @@ class IdleWords(NamedTuple):
         others = [one for one in allowed if one and one not in declared]
         if not declared:
             unread["ALLOW"] = f"but {offered.name} has no assumptions to drop"
-        elif others and len(allowed) < len(ASSUMPTION_NAMES):  # all of them stand for ALL
+        # `ALLOW: ALL` is stored as the list of all names, and needs no note.
+        elif others and len(allowed) < len(ASSUMPTION_NAMES):
             unread["ALLOW"] = f"but {offered.name} assumes nothing about {join_words(others)}"
         return unread
 
 
 def is_level(word: str) -> bool:
-    """Return whether a word after a key looks like a level of consistency."""
+    """Return whether `word` looks like a consistency level, such as `QUORUM` or `R=2`."""
     return bool(_LEVEL.fullmatch(word.strip(punctuation)))
 
 
 @lru_cache(maxsize=64)
 def find_constant(code: "NodeCode | None", names: tuple[str, ...]) -> str:
-    """Return a clause on where the code defines one of these names; empty if nowhere."""
+    """Search the user's source for a definition of any of `names`, and describe the first.
+
+    Returns a text such as "node.py:7 has its own TFAIL", or an empty string if there is none.
+    """
     for name in names:
         definition = rf"^([ \t]*#define\s+{name}\b|[\w \t]*?(self\.)?\b{name}\s*(:[^=\n]+)?=(?!=))"
         for path, text in getattr(code, "texts", {}).items():

@@ -1,4 +1,4 @@
-"""The constants of a node as settings of a `.conf`, beside those of `settings`."""
+"""Let a `.conf` set the constants of a user's node, in addition to the built-in settings."""
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
@@ -28,7 +28,7 @@ from ringscope.scenario.spelling import respell
 if TYPE_CHECKING:
     from ringscope.nodes.loading.code import NodeCode
 
-#: A value may stand on the next line.
+#: Matches the lines that may set `NODE` or `RULES`, and the next line, where the value may be.
 _NODE_OR_RULES = lazy_pattern(r"(?im)^.*(?:node|rules).*(?:\n(?!AT ).*)?")
 _PLAIN_KEY = lazy_pattern(r"(?m)^([A-Z][A-Z0-9_]{0,60}):")
 
@@ -37,9 +37,13 @@ _KINDS: dict[type, _Kind] = {bool: "flag", int: "number", float: "number", str: 
 
 
 class NodeSetting(msgspec.Struct, frozen=True):
-    """A constant of a node that a scenario can set; values are written as in a `.conf`.
+    """A constant of a node that a scenario can set. Values are written as in a `.conf`.
 
-    `default`: that of its class. `choices`: all the words that it takes; empty: any.
+    Attributes:
+        value: The value in this scenario.
+        default: The value in the node's class.
+        meaning: The comment next to the constant in the node's code.
+        choices: The allowed words. The list is empty if the value is not restricted to a list.
     """
 
     name: str
@@ -53,7 +57,7 @@ class NodeSetting(msgspec.Struct, frozen=True):
 def node_settings(
     constants: Iterable[Constant], value_of: Callable[[str], Any]
 ) -> list[NodeSetting]:
-    """Return these constants for a form, with the values that they have in a scenario."""
+    """Describe `constants` for a settings form. `value_of` returns a constant's current value."""
     return [
         NodeSetting(
             name, _KINDS[type(one)], word_of(value_of(name)), word_of(one), meaning, choices
@@ -63,20 +67,23 @@ def node_settings(
 
 
 def settings_with(constants: NodeConstants) -> Mapping[str, Setting]:
-    """Return all settings of a scenario with these; a namesake is read as Ringscope's is."""
+    """Return the built-in settings plus one setting for each of the node's `constants`.
+
+    If a constant has the name of a built-in setting, the built-in setting is used to parse it.
+    """
     own = (_setting(one, constants.words) for one in constants.values() if one.name not in SETTINGS)
     return {**SETTINGS, **{one.name: one for one in own}} if constants else SETTINGS
 
 
 def settings_for(code: "NodeCode", rules: int = NEWEST_RULES) -> Mapping[str, Setting]:
-    """Return all settings of a scenario with this node."""
+    """Return the settings that a scenario can use with this node: built-in ones and constants."""
     return settings_with(settable_constants(code, "NODE", rules))
 
 
 def _find_node_and_rules(text: str, rules: int) -> tuple[str | None, int]:
-    """Return the `NODE` of a text or None, and its `RULES` or else `rules`."""
+    """Return the values of `NODE` and `RULES` in `text`, which default to None and `rules`."""
     found: dict[str | None, str] = {}
-    with suppress(ScenarioError):  # reading the whole text reports it
+    with suppress(ScenarioError):  # The full parse reports any error later.
         lines = "\n".join(_NODE_OR_RULES.findall(text.replace("\r\n", "\n").replace("\r", "\n")))
         ignored = ErrorCollector("", keep=True)
         found.update(
@@ -87,7 +94,10 @@ def _find_node_and_rules(text: str, rules: int) -> tuple[str | None, int]:
 
 
 def settings_in(text: str, rules: int) -> Mapping[str, Setting]:
-    """Return the settings that a text may have, by the node and the rules that it names."""
+    """Return the settings that are allowed in `text`, which depend on its `NODE` and `RULES`.
+
+    `rules` applies if the text has no `RULES` line. This loads the node that the text names.
+    """
     node, rules = _find_node_and_rules(text, rules)
     if node is None:
         return SETTINGS
@@ -96,7 +106,8 @@ def settings_in(text: str, rules: int) -> Mapping[str, Setting]:
 
     try:
         code = find_node(node)
-    except ScenarioError:  # that the node is missing is the one mistake, whatever it would take
+    # Accept any constant, so that the missing node is the only error that is reported.
+    except ScenarioError:
         return {**SETTINGS, **{name: Setting(name, name.lower(), str, "1", "") for name in names}}
     settings = {**settings_for(code, rules)}
     for name in names:
@@ -107,7 +118,7 @@ def settings_in(text: str, rules: int) -> Mapping[str, Setting]:
 
 
 def _refuse(place: str, is_constant: bool, _: str) -> NoReturn:
-    """Raise the error for a name that the node has at this `place`, and that is no setting."""
+    """Raise the error for a name that the node defines, but that a scenario cannot set."""
     if is_constant:
         raise ScenarioError(
             f"{place}, but a scenario sets that only from RULES: {NODE_SETTINGS} on"
@@ -127,7 +138,7 @@ def _setting(constant: Constant, words: Collection[str]) -> Setting:
 
 
 def _read_word(text: str, words: Collection[str]) -> str:
-    """Return any word, spelled as in the node's code, which compares it with its own `words`."""
+    """Parse one word. If it matches one of the `words` in the node's code, use that spelling."""
     if not WORD.fullmatch(word := read_word(text)):
         raise UnreadableError("one word", text)
     with suppress(UnreadableError):

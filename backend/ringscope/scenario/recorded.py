@@ -1,6 +1,7 @@
-"""The scenario of a recorded run: `events.jsonl` has all inputs, so the run can be played again.
+"""Load a run from a file: a `.conf`, a node's code, or a recording (`events.jsonl`).
 
-All but injected actions that the run rejected: they are part of its id, and change nothing else.
+A recording contains the inputs of its run, so the run can be repeated. Only injected actions that
+were rejected are not recovered. They are part of the run id, but have no other effect.
 """
 
 import re
@@ -33,9 +34,10 @@ _INJECTED = '"ActionApplied"'
 
 
 def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
-    """Return name and `.conf` of the run whose events are `lines`; raises `ScenarioError`.
+    """Return the name and the `.conf` text of the run that is recorded in the JSON `lines`.
 
-    Only its first event and those of injected actions are needed.
+    Only the first event and the events of injected actions are used. Raises `ScenarioError` if the
+    recording is invalid or comes from a newer release.
     """
     import json
 
@@ -67,13 +69,15 @@ def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
 
 
 def load_run(path: Path | str, node: "NodeSource | NodeCode | None" = None) -> Scenario:
-    """Return the scenario of the `.conf`, the recording or the node at `path`.
+    """Load a scenario from `path`, which may be a `.conf`, a recording or a node's code.
 
-    node: for all peers to run.  The code of a node is executed.  Raises `ScenarioError`.
+    If `node` is given, all peers run that code. Loading a node executes its code. Raises
+    `ScenarioError` if the file cannot be read or is invalid.
     """
     path = Path(path)
     is_node = is_node_file(path)
-    kind = None if is_node else kind_of(head_of(DiskFile(path), KIND_BYTES))  # a pipe stays unread
+    # This does not consume the input if `path` is a pipe.
+    kind = None if is_node else kind_of(head_of(DiskFile(path), KIND_BYTES))
     if is_node:
         from ringscope.scenario.with_node import node_code, scenario_of
 

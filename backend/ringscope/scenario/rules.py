@@ -1,12 +1,13 @@
-"""Numbered rules: a run is played by those that it was made with.
+"""Version numbers for the simulation's behaviour ("rules"), so that old runs stay repeatable.
 
-The same scenario, seed and actions give the same run only under the same rules.  So their number is
-part of a run: of its id, its `.conf`, its links and its row in the database.  A change that lets
-runs differ adds a number to `RULES` and keeps the old behaviour as a small difference, chosen by
-`Scenario.rules` where the two part.  Changes of a release share one number.
+The same scenario, seed and actions give the same run only under the same rules. So the number is
+stored with a run: in its id, its `.conf`, its links and its row in the database.
+
+If a change can alter runs, add a number to `RULES` and keep the old behaviour, selected by
+`Scenario.rules` at the point where the two differ. All changes of one release share a number.
 """
 
-#: By number: what has changed since the rules before.
+#: Maps each version of the rules to what changed since the previous version.
 RULES: dict[int, str] = {
     6: "The rules of release 0.6.",
     7: "Replicas hand over before new ones answer, and updates share their turn (`store.rules6` "
@@ -31,27 +32,28 @@ RULES: dict[int, str] = {
     "the promise that it overrides, not from a clock (`store.rules10` has the store before).",
 }
 OLDEST_RULES, NEWEST_RULES = min(RULES), max(RULES)
-#: From these rules on it is observed what a user's node does, and one that shares state is refused.
+#: From these rules on, the features that a user's node uses are detected instead of assumed, and a
+#: node whose peers share state is rejected.
 SEPARATE_PEERS = 8
-#: From these rules on a peer of the store knows only the roster, its disk and its messages.
+#: From these rules on, a peer of the store uses only the roster, its disk and its messages.
 TERMS = 9
-#: Under these rules alone the store admits a peer only on the word of a quorum of witnesses.
+#: Only under these rules does the store require a quorum of witnesses to admit a peer.
 WITNESSES = 9
 #: From these rules on the clocks of a student's C++ advance within a tick.
 FINE_CLOCK = 9
-#: From these rules on the code of an assignment is stopped when it runs away.
+#: From these rules on, a solution to an assignment is stopped if it exceeds resource limits.
 RUN_LIMITS = 10
-#: From these rules on a message of a student's C++ waits for a peer that has not started yet, and
-#: the messages of a tick are shuffled as in the course.
+#: From these rules on, the network keeps C++ messages for a peer that has not started yet, and
+#: shuffles the messages of a tick as the course's network does.
 COURSE_BUFFER = 10
-#: From these rules on the sockets of a program obey their options and learn of closed ports, and
-#: its operations wait until it has begun.
+#: From these rules on, a program's sockets honour their options and report closed ports, and client
+#: operations wait until the program has started.
 FAITHFUL_SYSTEM = 10
-#: From these rules on a scenario sets the constants of a node's class.
+#: From these rules on, a scenario can set the constants of a node's class.
 NODE_SETTINGS = 10
-#: From these rules on an argument of a workload that is a `Literal` takes its words in any case.
+#: From these rules on, a workload argument of a `Literal` type is case-insensitive.
 CHOICES = 10
-#: From these rules on a node can have a ring without member lists by `uses_members = False`.
+#: From these rules on, a node can set `uses_members = False` to get a fixed ring of all peers.
 FIXED_RING = 10
 #: From these rules on a user's node has to stay recovered; see `Recovery.is_strict`.
 STRICT_RECOVERY = 11
@@ -60,14 +62,17 @@ REPAIRS_KEEP_RANK = 11
 
 
 def engine_name(rules: int) -> str:
-    """Return how run ids and recordings name the rules: the first ones by their release."""
+    """Return the name of a rules version in run ids and recordings, such as "rules 9".
+
+    Version 6 is named after its release, "0.6.0".
+    """
     return "0.6.0" if rules == 6 else f"rules {rules}"
 
 
 def rules_of(engine: str) -> int:
-    """Return the number of the rules that `engine_name` gave this name, also of a newer release.
+    """Return the rules version for a name from `engine_name`. It may be newer than this release.
 
-    Releases before 0.6 had no numbers; the oldest rules come closest to theirs.
+    Releases before 0.6 had no numbered rules. They get the oldest version, which is the closest.
     """
     number = engine.removeprefix("rules ")
     return OLDEST_RULES if number == engine else int(number)

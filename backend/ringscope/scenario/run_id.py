@@ -1,7 +1,8 @@
-"""Identity of a run: scenario, seed, rules and injected actions.
+"""Compute the id of a run, and write a run as a `.conf` or as a link.
 
-Injected actions are checked as if they were at the end of the scenario's file.  So every run,
-whatever was clicked, can be written as one valid `.conf` with the same id.
+A run is identified by its scenario, seed, rules and injected actions. Injected actions are
+validated as if they were at the end of the scenario's file. So every run, even an interactive one,
+can be written as one valid `.conf` that has the same id.
 """
 
 from base64 import urlsafe_b64encode
@@ -22,20 +23,20 @@ from ringscope.scenario.rules import engine_name
 from ringscope.scenario.scenario import Scenario
 from ringscope.scenario.settings import ScenarioSettings
 
-#: Hexadecimal digits of a run id.
+#: The number of hexadecimal digits in a run id.
 DIGITS = 16
-#: What `ALLOW: all` stood for before there were further assumptions; ids of that time have it.
+#: What `ALLOW: all` meant up to rules 9. The ids of those runs are hashed from this text.
 _ALL_OF_RULES_9 = "loss,duplication,reordering,delay,crashes,restarts,skew,peers"
-#: Comment above the lines of injected actions.
+#: The comment that precedes the injected actions in a saved `.conf`.
 INJECTED_COMMENT = "# by hand"
 
 
 def parse_injected(line: str, tick: int, scenario: Scenario, done: Sequence[Action] = ()) -> Action:
-    """Return the action of `line` at `tick`, the next tick to be computed.
+    """Parse and validate `line` as an action to inject at `tick`, the next tick to be computed.
 
-    done: actions injected before.  Raises `ScenarioError` if the line would be invalid at the end
-    of the scenario's file.  Lines of the scenario that come later are no reason, see
-    `TimelineValidator`.
+    `done` are the actions that were injected earlier. Raises `ScenarioError` if the line would be
+    invalid at the end of the scenario's file. A conflict with a later tick of the scenario is not
+    an error (see `TimelineValidator`).
     """
     return next(parse_all_injected([line], tick, scenario, done))
 
@@ -43,13 +44,14 @@ def parse_injected(line: str, tick: int, scenario: Scenario, done: Sequence[Acti
 def parse_all_injected(
     lines: Iterable[str], tick: int, scenario: Scenario, done: Sequence[Action]
 ) -> Iterator[Action]:
-    """Yield `parse_injected` of each line, as it follows those before it."""
+    """Like `parse_injected` for several `lines`. Each is validated after the ones before it."""
     cluster = scenario.validator()
     origins = [*scenario.lines, *(INJECTED_LINE for _ in done)]
     before = zip([*scenario.timeline, *done], origins, strict=True)
     for earlier, at_line in sorted(before, key=lambda pair: pair[0].tick):
         if earlier.tick <= tick:
-            with suppress(ScenarioError):  # valid in an earlier release, and it has taken effect
+            # The action was valid in an earlier release, and it has already been applied.
+            with suppress(ScenarioError):
                 validate(cluster, earlier, at_line)
     for line in lines:
         action = parse_action(line, tick, cluster.peers, scenario.ticks, scenario.workload)
@@ -58,11 +60,11 @@ def parse_all_injected(
 
 
 def run_id(scenario: Scenario, seed: int, by_hand: Iterable[Action] = ()) -> str:
-    """Return the id of the run of ``scenario`` with this seed and what was done by hand.
+    """Return the id of the run of `scenario` with this `seed` and the injected actions `by_hand`.
 
-    A hash of all that decides a run: what its scenario says (not how it is written), the seed, all
-    actions in the order in which they take effect, and the number of the rules.  Whether an action
-    was injected or is a line of the file makes no difference.
+    The id is a hash of everything that determines the run: the values of the settings, the seed,
+    the rules version, and all actions in the order in which they apply. It does not depend on how
+    the file is formatted, or on whether an action was injected or is a line of the file.
     """
     said = {f.name: getattr(scenario, f.name) for f in fields(ScenarioSettings) if f.name != "seed"}
     # Runs made before these settings existed keep their ids.
@@ -84,7 +86,7 @@ def run_id(scenario: Scenario, seed: int, by_hand: Iterable[Action] = ()) -> str
 
 
 def _hashed_line(action: Action) -> str:
-    """Return the line with only the quotes that the parser needs, as ids have always had it."""
+    """Return the action's line with only the necessary quotes, so that run ids stay stable."""
     line = str(action)
     if '"' not in line:
         return line
@@ -95,14 +97,15 @@ def _hashed_line(action: Action) -> str:
 
 
 def all_actions(scenario: Scenario, by_hand: Iterable[Action]) -> list[Action]:
-    """Return all actions in the order of their ticks; in a tick the timeline comes before injected
-    ones.
+    """Return the scenario's timeline and the injected actions `by_hand`, sorted by tick.
+
+    Within a tick, the timeline comes first.
     """
     return sorted([*scenario.timeline, *by_hand], key=lambda action: action.tick)
 
 
 def run_to_conf(text: str, seed: int, rules: int, lines: Sequence[str] = ()) -> str:
-    """Return the valid scenario `text` with this seed, these rules, and `lines` at its end."""
+    """Return the `.conf` `text` with `SEED` and `RULES` set, and the injected `lines` appended."""
     conf = with_value(with_seed(text, seed), "RULES", str(rules))
     if not lines:
         return conf
@@ -111,10 +114,13 @@ def run_to_conf(text: str, seed: int, rules: int, lines: Sequence[str] = ()) -> 
 
 
 def run_link(name: str, conf: str, tick: int, run: str) -> str:
-    """Return the path of a link that contains the whole run with this id, to follow a server's
-    address.
+    """Return a URL path that contains a whole run, to be appended to a server's address.
 
-    conf: the run as a scenario; tick: the last one that the page shows, as in its own addresses.
+    Args:
+        name: The name of the scenario.
+        conf: The run as a `.conf` text.
+        tick: The last tick that the dashboard shows when the link is opened.
+        run: The run id.
     """
     from json import dumps
 
@@ -126,5 +132,5 @@ def run_link(name: str, conf: str, tick: int, run: str) -> str:
 
 @lru_cache(maxsize=128)
 def with_seed(text: str, seed: int) -> str:
-    """Return the valid scenario `text` with its seed replaced, or added at the end."""
+    """Return the `.conf` `text` with its `SEED` replaced or appended. `text` must be valid."""
     return with_value(text, "SEED", str(seed))

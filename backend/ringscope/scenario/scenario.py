@@ -1,4 +1,4 @@
-"""A scenario: the content of a `.conf`, validated once and frozen."""
+"""`Scenario`, the parsed, validated and immutable content of a `.conf` file."""
 
 from __future__ import annotations
 
@@ -64,27 +64,40 @@ if TYPE_CHECKING:
 
 #: The largest file that is read, in bytes.
 MAX_FILE = 1_000_000
-#: Ticks that the course allows for joining, and the tick in which it creates the keys.
+#: The number of ticks that the course allows for joining, and the tick in which it creates the
+#: keys.
 SETTLE_TICKS = 50
 INSERT_TICK = 100
-#: Mistakes, or notes, of one file that are listed.
+#: The maximum number of errors, or of notes of one kind, that are listed for one file.
 _LISTED = 20
 
 
 @dataclass(frozen=True)
 class Scenario(ScenarioSettings):
-    """One validated scenario: the `text` of a `.conf`, and its content.
+    """A validated scenario: the `text` of a `.conf`, and its parsed settings and timeline.
 
-    It is created from its text only, so that both always agree; to vary it, see `with_`.
-    text: afterwards in the plain spelling.
-    notes: what was assumed in reading it, and then the notes on its `idle_words`.
-    lines: by action of the `timeline`, its line in the text.
-    code: of its `node`.  A `NODE` without a digest gets one in `text`, so that it stays that code.
-    constants: the values that its lines give to constants of that code, by name.
-    source: name of the text in errors, `<name>.conf` if None.
-    default_rules: those of a text without `RULES`.
-    supposed: assumptions in place of the declared ones, for a trial; see `supposing`.
-    Raises `ScenarioError`: for each mistake file, line, what was expected and what to do.
+    A scenario is always created from a text, so the text and the fields cannot disagree. Use
+    `with_` to get a modified copy.
+
+    Args:
+        text: The content of the `.conf`. It is stored in normalised spelling. A `NODE` without a
+            digest gets one, so that the text keeps referring to the same code.
+        name: The name of the scenario.
+        source: The file name to show in errors. The default is `<name>.conf`.
+        default_rules: The rules version to use if the text has no `RULES` line.
+
+    Attributes:
+        timeline: The actions of the `AT` lines, sorted by tick.
+        lines: The line number of each action in `timeline`.
+        code: The loaded code of `node`, or None for the built-in store.
+        constants: The (name, value) pairs that the text sets for constants of that code.
+        notes: Notes on how unclear text was interpreted, followed by `idle_words`.
+        idle_words: Notes on settings and words that have no effect.
+        supposed: Assumptions that replace those that the node declares. See `supposing`.
+
+    Raises:
+        ScenarioError: The text is invalid. The message gives the file, line and a fix for each
+            error.
     """
 
     text: str
@@ -109,10 +122,10 @@ class Scenario(ScenarioSettings):
     def with_(
         self, *, name: str | None = None, timeline: Iterable[Action] | None = None, **values: object
     ) -> Scenario:
-        """Return the scenario with other `values`, such as `fanout=1`; None: the default.
+        """Return a copy with other settings, as in ``with_(fanout=1)``, or a new name or timeline.
 
-        Its text changes accordingly.  Raises `ScenarioError` for a value that no `.conf` could
-        have.
+        A setting of None is reset to its default. The text is updated to match. Raises
+        `ScenarioError` for an invalid value, and `TypeError` for an unknown setting.
         """
         text, known = self.text, {key.field: key.name for key in self.settings.values()}
         for field_name, value in values.items():
@@ -128,17 +141,17 @@ class Scenario(ScenarioSettings):
         return changed.supposing(self.supposed) if self.supposed else changed
 
     def supposing(self, assumptions: Assumptions) -> Scenario:
-        """Return the scenario as if its peers declared these `assumptions`; its text lacks them."""
+        """Return a copy with the same text that acts as if the node declared `assumptions`."""
         scenario = object.__new__(Scenario)
         vars(scenario).update(vars(self), supposed=assumptions)
         return scenario
 
     def with_actions(self, actions: Iterable[Action]) -> Scenario:
-        """Return the scenario with these actions added after its lines.
+        """Return a copy with `actions` added to the timeline and appended to the text.
 
-        Actions that contradict earlier ones, such as a restart of a running peer, are left out.
-        The text is not parsed again, which is fast for many variants, so each action must be one
-        that a line of this scenario could have.
+        Actions that contradict earlier ones, such as the restart of a running peer, are left out.
+        For speed, the text is not parsed again. So each action must be valid as a line of this
+        scenario.
         """
         text = with_final_newline(normalize_text(self.text))
         first = text.count("\n") + 1
@@ -164,43 +177,43 @@ class Scenario(ScenarioSettings):
 
     @property
     def settings(self) -> Mapping[str, Setting]:
-        """All settings that it may have, by name: Ringscope's, and the constants of its node."""
+        """The allowed settings by name: the built-in ones, and the constants of the node."""
         return settings_with(self.capabilities.constants)
 
     @property
     def changed_constants(self) -> dict[str, Any]:
-        """The values that its peers have instead of those of their class, by name."""
+        """The node's constants whose values in this scenario differ from its class, by name."""
         return self.capabilities.constants.changes(dict(self.constants))
 
     def value_of(self, name: str) -> Any:
-        """Return the value that its peers have for a setting; None if there is no such setting."""
+        """Return the effective value of the setting or node constant `name`, or None if unknown."""
         if constant := self.capabilities.constants.get(name):
             return self.changed_constants.get(name, constant.default)
         return getattr(self, SETTINGS[name].field) if name in SETTINGS else None
 
     @property
     def placement(self) -> Placement:
-        """Where the ring puts copies."""
+        """The parameters that decide where peers and the replicas of keys lie on the ring."""
         if (positions := self.capabilities.positions) is OWN_POSITIONS:
             return Placement(self.replicas, self.virtual_nodes)
         return ForeignPlacement(self.replicas, self.virtual_nodes, positions)
 
     @property
     def capabilities(self) -> Capabilities:
-        """What its peers offer."""
+        """The features that the peers of this scenario support."""
         if self.code is None:
             return STORE_CAPABILITIES
         return node_capabilities(self.code, self.membership, self.rules)
 
     @property
     def assumptions(self) -> Assumptions:
-        """What its peers assume, without what `ALLOW` drops."""
+        """The assumptions that the peers make about faults, except those that `ALLOW` removes."""
         declared = self.supposed or self.capabilities.assumptions
         return declared.without(self.allow.split(",")) if self.allow else declared
 
     @property
     def message_kinds(self) -> Sequence[str] | None:
-        """The kinds of the messages of its peers and their membership protocol; None: any."""
+        """The kinds of messages that can be sent, including membership ones, or None if unknown."""
         own, gossip = self.capabilities.messages, self.capabilities.gossip
         if own is None or self.membership == "NODE":
             return own if own is None else [*dict.fromkeys([*own, *gossip])]
@@ -208,11 +221,11 @@ class Scenario(ScenarioSettings):
 
     @property
     def workload(self) -> DeclaredWorkload | None:
-        """What the clients of its node ask; None: the operations of the store."""
+        """The operations that clients request from the node, or None for the store's operations."""
         return self.capabilities.workload
 
     def note_settings(self, names: Iterable[str]) -> list[str]:
-        """Return a note for each of these settings that is not read, whatever its value."""
+        """Return a note for each setting in `names` that has no effect, whatever its value is."""
         return self._words.note_settings(names)
 
     @property
@@ -222,47 +235,47 @@ class Scenario(ScenarioSettings):
     # --- the schedule of the course ------------------------------------------------------------
 
     def start_tick(self, peer: int) -> int:
-        """Return when one of the first peers (numbered from 1) starts."""
+        """Return the tick in which `peer`, one of the initial peers numbered from 1, starts."""
         return (peer - 1) // self.starts_per_tick
 
     @property
     def first_client_tick(self) -> int:
-        """The first tick in which its peers take operations."""
+        """The first tick in which the peers accept client operations."""
         delay = self.capabilities.store_delay
         return 0 if delay is None else self.start_tick(self.peers) + delay
 
     @property
     def schedule_delay(self) -> int:
-        """By how many ticks the course's schedule is moved, so that a large group has settled."""
+        """The ticks by which the course's schedule is delayed, to let a large group join first."""
         return max(0, self.start_tick(self.peers) + SETTLE_TICKS + 1 - INSERT_TICK)
 
     @property
     def has_course_schedule(self) -> bool:
-        """Whether the course's driver or failure injector does anything."""
+        """Whether `CRUD_TEST`, `SINGLE_FAILURE` or `DROP_MSG` enables one of the course's tests."""
         return self.crud_test is not None or self.single_failure is not None or self.drop_messages
 
     @property
     def _lacks_its_node(self) -> bool:
-        """Whether it names a node that could not be loaded."""
+        """Whether the scenario names a node that could not be loaded."""
         return self.node is not None and self.code is None
 
     def validator(self) -> TimelineValidator:
-        """Return what is known of the cluster before the first line of the timeline."""
+        """Return a new validator for this scenario's actions, in the state before the first one."""
         fails = self.single_failure is not None or self.crud_test in ("READ", "UPDATE")
         validator = TimelineValidator(self.peers, self.start_tick, fails or self.node is not None)
-        if not self._lacks_its_node:  # a node that could not be loaded has had its error
+        if not self._lacks_its_node:  # A failure to load the node has already been reported.
             validator.message_kinds = self.message_kinds
             validator.has_steps = self.capabilities.has_steps
         return validator
 
-    # Names of release 0.6.
+    # These names from release 0.6 are kept for compatibility.
     extended, expected = with_actions, validator
     delay, has_schedule = schedule_delay, has_course_schedule
 
     def check_code(self) -> None:
-        """Raise `ScenarioError` if its peers lack code that it would call.
+        """Raise `ScenarioError` if the peers lack code that this scenario would call.
 
-        Parsing does not, since a setting that is changed afterwards may be the cure.
+        Parsing does not check this, because a setting that is overridden afterwards may fix it.
         """
         if missing := self.capabilities.missing_code:
             raise ScenarioError(missing)
@@ -270,9 +283,9 @@ class Scenario(ScenarioSettings):
     # --- reading -------------------------------------------------------------------------------
 
     def _errors(self, source: str) -> list[ScenarioError]:
-        """Read the text, and return its mistakes in the order of their lines."""
+        """Parse the text into the fields, and return the errors sorted by line."""
         complaints, typed = ErrorCollector(source, keep=True), self.text
-        with suppress(ScenarioError):  # one too many
+        with suppress(ScenarioError):  # This is raised after `MAX_ERRORS` errors.
             self._read(complaints)
         assumed = [note for _, note in sorted(complaints.notes.items())]
         vars(self)["notes"] = (*assumed[:_LISTED], *self.idle_words[:_LISTED])
@@ -310,16 +323,17 @@ class Scenario(ScenarioSettings):
                 advice = f"NODE names a program; did you mean MAX_NNB: {values['node']}?"
             complaints.add(ScenarioError(f"MAX_NNB is missing; {advice}"))
         if "peers" not in values:
-            for entry in found:  # as far as a line can be checked on its own
+            for entry in found:  # Check each line as far as that is possible on its own.
                 with complaints.at_line(entry.line):
                     if entry.key is None and "node" not in lines:
                         parse_line(entry.value, MAX_PEERS)
             return None
-        if "replicas" in values:  # without a line of their own quorums are a majority
+        if "replicas" in values:  # Quorums default to a majority of the replicas.
             majority = values["replicas"] // 2 + 1
             values = {"read_quorum": majority, "write_quorum": majority} | values
         vars(self).update(values)
-        if "ticks" in lines:  # after a mistake in it, no line is too late
+        # If TICKS is invalid, use the maximum, so that no action is reported as too late.
+        if "ticks" in lines:
             vars(self)["ticks"] = values.get("ticks", MAX_TICKS)
         else:
             vars(self)["ticks"] = self.ticks + self.schedule_delay
@@ -335,9 +349,10 @@ class Scenario(ScenarioSettings):
             vars(self)["starts_per_tick"] = max(self.starts_per_tick, self.peers)
         if self.code and self.code.notes:
             complaints.note("; ".join(self.code.notes))
-        if {"t_fail", "t_cleanup", "replicas"} & {*lines} <= {*values}:  # no default is blamed
+        # Skip this check if one of these values was invalid, because it would blame the default.
+        if {"t_fail", "t_cleanup", "replicas"} & {*lines} <= {*values}:
             _check_relations(self, lines, complaints)
-        if self._lacks_its_node:  # only the node knows its operations
+        if self._lacks_its_node:  # The timeline cannot be parsed without the node's operations.
             return None
         placed = _timeline([entry for entry in found if entry.key is None], self, complaints)
         vars(self)["timeline"] = tuple(action for action, _ in placed)
@@ -350,12 +365,15 @@ class Scenario(ScenarioSettings):
     def _set_constants(
         self, said: Mapping[str, Any], lines: Mapping[str, int], complaints: ErrorCollector
     ) -> None:
-        """Take the values for the node's constants; Ringscope's namesakes follow what they change.
+        """Store the values that the text gives to the node's constants.
 
-        A value that only the class has is not taken: no node is to set its own deadlines.
+        If this changes a constant that has the name of a built-in setting, that setting changes
+        too. A value that comes only from the class is not copied, because a node must not be able
+        to set its own deadlines.
         """
         own = self.capabilities.constants
-        for name in sorted(said.keys() - own.keys() - SETTINGS.keys()):  # as of another version
+        # These names may be constants of another version of the node.
+        for name in sorted(said.keys() - own.keys() - SETTINGS.keys()):
             complaints.add(unknown_key(name, self.settings), lines[name.lower()])
         if not (given := sorted(said.keys() & own.keys())):
             return
@@ -367,39 +385,40 @@ class Scenario(ScenarioSettings):
             complaints.add(ScenarioError(f"with these values, {error}"), _last(lines, given))
             return
         for name in changed.keys() & own.keys() & SETTINGS.keys():
-            with suppress(ScenarioError):  # the formula of a class may give a fraction
+            # A formula in the class may give a fraction, which the setting rejects.
+            with suppress(ScenarioError):
                 vars(self)[SETTINGS[name].field] = SETTINGS[name].read(word_of(changed[name]))
 
 
 def _last(lines: Mapping[str, int], names: Iterable[str]) -> int:
-    """Return the last line of these settings."""
+    """Return the highest line number on which one of the settings `names` appears, or 0."""
     return max(lines.get(name.lower(), 0) for name in names)
 
 
 def parse_scenario(
     text: str, name: str, source: str | None = None, rules: int = NEWEST_RULES
 ) -> Scenario:
-    """Return the scenario of the text of a `.conf`; see `Scenario`.
+    """Parse the text of a `.conf`, and raise `ScenarioError` if it is invalid.
 
-    rules: those of a text that names none.  The last scenarios are cached: a run and its judges
-    parse the same text.
+    `source` is the file name to show in errors, and `rules` applies if the text has no `RULES`
+    line. Recent results are cached, because a run and its checks parse the same text.
     """
     return cached_scenario(text, name, f"{name}.conf" if source is None else source, rules)
 
 
-#: Gets all arguments in one form, since the cache would tell a default from the same value.
+#: Always pass all arguments by position, because the cache treats other forms as different keys.
 cached_scenario = lru_cache(maxsize=8)(Scenario)
 
 
 def find_errors(text: str, name: str) -> list[ScenarioError]:
-    """Return everything that is wrong with the text of a `.conf`."""
+    """Return the errors in the text of a `.conf`, up to `MAX_ERRORS`, instead of raising them."""
     scenario = object.__new__(Scenario)
     vars(scenario).update({one.name: one.default for one in fields(Scenario)}, text=text, name=name)
     return scenario._errors(f"{name}.conf")
 
 
 def _as_one(errors: Sequence[ScenarioError]) -> ScenarioError:
-    """Return the first error, with the others in its message."""
+    """Return the first error, after changing its message to list the other errors too."""
     lines = [*map(str, errors[:_LISTED])]
     if more := len(errors[_LISTED:]):
         lines.append(f"and {'at least ' if len(errors) == MAX_ERRORS else ''}{more} more")
@@ -408,7 +427,7 @@ def _as_one(errors: Sequence[ScenarioError]) -> ScenarioError:
 
 
 def conf_words() -> list[ConfWord]:
-    """Return every key, verb and keyword of a `.conf`, explained."""
+    """Return every setting, verb and keyword of the `.conf` format, each with an explanation."""
     from ringscope.faults.palette import ConfWord, timeline_words
 
     keys = [ConfWord(k.name, "key", f"{k.name}: {k.example}", k.meaning) for k in SETTINGS.values()]
@@ -416,19 +435,20 @@ def conf_words() -> list[ConfWord]:
 
 
 def load_scenario(path: Path | str) -> Scenario:
-    """Parse the `.conf` at `path`; its stem becomes the scenario's name.
+    """Parse the `.conf` file at `path`. The file name without its suffix names the scenario.
 
-    Raises `ScenarioError` for a file that cannot be read, and for every error in it.
+    Raises `ScenarioError` if the file cannot be read or is invalid.
     """
     path = Path(path)
     return parse_scenario(read_conf(path), path.stem, path.name or str(path))
 
 
 def read_conf(path: Path) -> str:
-    """Return the text of a `.conf`; raises `ScenarioError` if it cannot be read."""
+    """Return the text of a `.conf` file, or raise `ScenarioError` if it cannot be read."""
     source = path.name or str(path)
     try:
-        # Recordings contain the text, and are the same whichever system has saved it.
+        # Recordings contain this text, so it must not depend on the line ends of the system that
+        # saved it.
         text = read_file(path, MAX_FILE).reported(source).replace("\r\n", "\n")
         return as_saved(text).reported(source)
     except IntakeError as error:
@@ -436,7 +456,7 @@ def read_conf(path: Path) -> str:
     except FileNotFoundError:
         raise _missing(path) from None
     except (OSError, ValueError) as error:
-        if os.path.isdir(path):  # Windows reports only that access is denied
+        if os.path.isdir(path):  # Windows only reports that access is denied.
             raise ScenarioError(
                 f"{path}: is a directory without MP1Node.cpp; name a .conf file in it"
             ) from None
@@ -453,7 +473,12 @@ def _missing(path: Path) -> ScenarioError:
 
 
 def code_for(code: NodeCode, entries: Iterable[ConfEntry]) -> NodeCode:
-    """Return `code`; for a `.conf` with only the store's operations, its version that took them."""
+    """Return the version of a node's `code` that fits the `.conf` with these `entries`.
+
+    This is normally `code` itself. But some shipped examples took the store's operations before
+    they got their own workload. A `.conf` that uses only the store's operations gets that older
+    version.
+    """
     if code.workload is None:
         return code
     own, is_for_store = {*code.workload.operations} - {"read"}, False
@@ -471,7 +496,11 @@ def code_for(code: NodeCode, entries: Iterable[ConfEntry]) -> NodeCode:
 def _node_settings(
     scenario: Scenario, names_membership: bool, entries: Sequence[ConfEntry]
 ) -> dict[str, object]:
-    """Return the code of the scenario's node, and the membership that it needs."""
+    """Load the scenario's node, and check that the other settings are compatible with it.
+
+    Returns new values for the fields `code`, `node` and `membership`, or an empty dict if there is
+    no node. `names_membership` says whether the text has a `MEMBERSHIP` line.
+    """
     if scenario.node is None:
         if scenario.membership == "NODE":
             raise ScenarioError("MEMBERSHIP: NODE needs a node; add a line such as NODE: gossip")
@@ -507,7 +536,8 @@ def _node_settings(
 
 def _check_relations(scenario: Scenario, lines: dict[str, int], complaints: ErrorCollector) -> None:
     offered, value_of = scenario.capabilities, scenario.value_of
-    # A node may do without a period of cleanup, which shows what that is for.
+    # A node may set T_CLEANUP equal to T_FAIL, for example to show why the cleanup period is
+    # needed.
     is_its_own = "T_CLEANUP" in offered.constants and value_of("T_CLEANUP") >= value_of("T_FAIL")
     if scenario.t_cleanup <= scenario.t_fail and not is_its_own:
         at_line = _last(lines, ("T_FAIL", "T_CLEANUP"))
@@ -555,7 +585,11 @@ def _check_relations(scenario: Scenario, lines: dict[str, int], complaints: Erro
 
 
 def _note_similar_keys(placed: Sequence[tuple[Action, int]], complaints: ErrorCollector) -> None:
-    """Name each key that is never created, and may be a mistyped one or half of one."""
+    """Add a note for each key that is never created and is probably a mistake.
+
+    The key may differ from a created key only in case or punctuation, or be the first word of a key
+    that needs quotes.
+    """
 
     def letters(key: str) -> str:
         return re.sub(r"^key=|[\W_]", "", key.casefold()) or key

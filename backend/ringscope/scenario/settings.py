@@ -1,7 +1,7 @@
-"""The settings of a `.conf`, one entry each.
+"""The table of the settings that a `.conf` can have.
 
-To add one, write an entry in `ScenarioSettings`: parser, editor, scenario and run id follow.
-`docs/reference/scenarios.md` has a table for readers.
+To add a setting, add a field to `ScenarioSettings`. The parser, the editor, `Scenario` and the run
+id pick it up from there. Also add it to the table in `docs/reference/scenarios.md`.
 """
 
 from collections.abc import Callable, Iterable
@@ -20,24 +20,28 @@ from ringscope.intake.values import (
 from ringscope.scenario.rules import NEWEST_RULES, OLDEST_RULES
 
 MAX_PEERS = 30_000
-#: Peers that run a user's node, in plain Python.
+#: The maximum number of peers that can run a user's node, which is executed as plain Python.
 MAX_NODE_PEERS = 1_000
 MAX_KEYS = 1_000_000
 MAX_REPLICAS = 100
 MAX_VIRTUAL_NODES = 256
-#: Limit for all positions on one ring: each different member list needs a ring.
+#: The maximum number of positions on a ring. It is low because each member list needs its own ring.
 MAX_POSITIONS = 10_000
 MAX_SEED = 2**63 - 1
 
-#: Other names of settings; some versions of the course's files say `NODES`.
+#: Accepted aliases of settings. Some versions of the course's files use `NODES`.
 OTHER_NAMES = {"NODES": "MAX_NNB", "PEERS": "MAX_NNB", "MSG_DROP_PROBABILITY": "MSG_DROP_PROB"}
 
 
 class Setting(NamedTuple):
-    """One setting of a `.conf`.
+    """The description of one setting of a `.conf`.
 
-    field: of the scenario; reader: parses a word or raises `UnreadableError`; example: a value to
-    begin with.
+    Attributes:
+        name: The key in the file, such as `MAX_NNB`.
+        field: The attribute of `Scenario` that holds the value, such as `peers`.
+        reader: Parses a value, or raises `UnreadableError`.
+        example: A valid value, for error messages and for the editor.
+        meaning: A sentence that explains the setting to users.
     """
 
     name: str
@@ -47,7 +51,7 @@ class Setting(NamedTuple):
     meaning: str
 
     def read(self, word: str) -> Any:
-        """Return the value of `word`; raises `ScenarioError` if it is invalid."""
+        """Parse `word` as a value of this setting, or raise `ScenarioError` if it is invalid."""
         try:
             return self.reader(word)
         except UnreadableError as error:
@@ -67,7 +71,7 @@ def _one_of(words: Callable[[], Iterable[str]]) -> Callable[[str], str]:
 
 
 def _protocols() -> Iterable[str]:
-    # imported late: it loads the kernels, which parsing does not need
+    # This import is deferred because it loads the kernels, which parsing does not need.
     from ringscope.protocol.membership.registry import PROTOCOLS
 
     return PROTOCOLS
@@ -80,7 +84,10 @@ def _stores() -> Iterable[str]:
 
 
 def read_assumption_names(text: str) -> str:
-    """Return names of assumptions in their plain spelling and order, with commas between them."""
+    """Parse the value of `ALLOW`, and return the assumption names in a standard form.
+
+    The result is comma-separated, in lower case and in a fixed order. "all" expands to every name.
+    """
     from ringscope.nodes.assumptions import ASSUMPTION_NAMES
 
     known = [*ASSUMPTION_NAMES, "all"]
@@ -95,9 +102,10 @@ def read_assumption_names(text: str) -> str:
 def setting(
     default: Any, reader: Callable[[str], Any], example: str, meaning: str, name: str = ""
 ) -> Any:
-    """Return the field of a setting; its name is that of the field in capitals unless given.
+    """Declare a field of `ScenarioSettings`. The arguments after `default` are as in `Setting`.
 
-    Only the parser sets it, so a scenario cannot differ from its text.
+    `name` defaults to the field's name in upper case. The field is not a constructor argument: only
+    the parser sets it, so a scenario cannot differ from its text.
     """
     said = {"name": name, "reader": reader, "example": example, "meaning": meaning}
     return field(default=default, init=False, metadata=said)
@@ -105,7 +113,7 @@ def setting(
 
 @dataclass(frozen=True, kw_only=True)
 class ScenarioSettings:
-    """The settings of a `.conf`; times are in ticks, peers are numbered from 1."""
+    """The values of the settings of a `.conf`. Times are in ticks."""
 
     peers: int = setting(0, _whole(1, MAX_PEERS), "10", "Number of peers.", "MAX_NNB")
     single_failure: bool | None = setting(
@@ -186,12 +194,13 @@ class ScenarioSettings:
     )  # fmt: skip
 
 
-#: Every key by its name.
+#: All built-in settings, by their key in a `.conf`.
 SETTINGS: dict[str, Setting] = {}
 for _field in fields(ScenarioSettings):
     _name = _field.metadata["name"] or _field.name.upper()
     SETTINGS[_name] = Setting(**{**_field.metadata, "name": _name, "field": _field.name})
-#: What a node's constant may not be called in small letters: the library has such an argument.
+#: Lower-case names that a node's constant cannot use as a setting, because they are already
+#: settings or keyword arguments of the library.
 _TAKEN = {
     *(one.field for one in SETTINGS.values()), *map(str.lower, (*SETTINGS, *OTHER_NAMES)),
     "at", "executor", "name", "resume", "scenario", "seeds", "timeline",
@@ -199,10 +208,10 @@ _TAKEN = {
 
 
 def is_free_name(name: str) -> bool:
-    """Return whether a node's constant of this name can be a further setting."""
+    """Return whether a node's constant `name` can become a setting without a name clash."""
     return name.lower() not in _TAKEN
 
 
 def word_of(value: object) -> str:
-    """Return a value as a `.conf` has it."""
+    """Format `value` as it is written in a `.conf`. Booleans become 1 and 0."""
     return str(int(value) if isinstance(value, bool) else value)

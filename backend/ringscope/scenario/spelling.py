@@ -1,8 +1,8 @@
-"""A `.conf` as people type it, respelled in the plain syntax: `seed = 7;` becomes `SEED: 7`.
+"""Rewrite a loosely typed `.conf` in the strict ("plain") syntax: `seed = 7;` becomes `SEED: 7`.
 
-Every line keeps its number, and a text in the plain syntax stays as it is.  Runs, links and
-recordings hold the respelled text, so they show what was understood.  What cannot be understood is
-left to `conf_syntax`, which names it.
+Every line keeps its line number, and text that is already plain is unchanged. Runs, links and
+recordings store the rewritten text, so users can see how their input was understood. Most text that
+cannot be understood is left unchanged, and `conf_syntax` reports the error.
 """
 
 import re
@@ -27,11 +27,12 @@ from ringscope.scenario.conf_syntax import (
 )
 from ringscope.scenario.settings import OTHER_NAMES, SETTINGS, Setting
 
-#: More lines of prose above the first setting are no title: the file is something else.
+#: The maximum number of prose lines above the first setting that are accepted as a title. A file
+#: with more is probably not a scenario.
 MAX_TITLE = 12
 
 _NAMES = "|".join(sorted((*SETTINGS, *OTHER_NAMES), key=len, reverse=True))
-_GAP = r"(?:[-_ ]|\\_)?"  # within a name; Markdown escapes underscores
+_GAP = r"(?:[-_ ]|\\_)?"  # A separator within a name. Markdown escapes underscores.
 _NAME = f"(?ai:{_NAMES})".replace("_", _GAP)
 _MARKS = "".join(QUOTES) + "」"
 _KEY = (
@@ -47,7 +48,7 @@ _VALUE = lazy_pattern(
     r"(?:(?<=\d) (?:peers|nodes|ticks|keys)\b(?!\s*[:=\d]))?(?:\s?[,;}]++(?=\s*$)|[,;}]*)"
 )
 _PLAIN_TICK = lazy_pattern(r"[Aa][Tt][ \t]+\d+\s+(?=[A-Za-z])")
-#: Most settings, and most lines of a long timeline; nothing in them could be spelled otherwise.
+#: These two patterns match most settings and most timeline lines, which need no rewriting.
 _PLAIN_SETTING = lazy_pattern(
     r"(?!ALLOW)([A-Z_]+): (?:[0-9]{1,20}(?:\.[0-9]{1,20})?|[A-Z]{1,20}) *"
 )
@@ -63,7 +64,8 @@ _TICK = lazy_pattern(
 _TICK_LAST = lazy_pattern(r"\s(?:at\s|@\s?)(?:tick\s)?(\d+)\b", re.IGNORECASE)
 _LIKE_A_PEER = lazy_pattern(r"(?i)\w+\s+\S+\s+((?:@|@?(?:peer|node)[:=_-]?)(\d+))(?!\S)")
 _BULLET = lazy_pattern(r"(?:[-*•◦▪–>\uf0b7]|\d{1,4}[.)])\s+|\{\s*")
-#: Comments of other languages, fences, sections, rules and empty cells.
+#: Matches lines without content: comments in other languages, code fences, section headers,
+#: horizontal rules and empty table cells.
 _NO_CONTENT = lazy_pattern(
     r"//|/\*|;|%|--\s|<!--|```|(?i:rem)\s|\(\D[^:=]*\)\s*$|\[[A-Za-z ]+\]\s*$|[-=_*,.{}|~\s\x1a]+$"
 )
@@ -71,7 +73,13 @@ _ASSIGNMENT = lazy_pattern(r"([A-Za-z][\w -]{0,40}?)\s*(?:([:=：])\s*\S+|[\s,]\
 
 
 class _Keys(NamedTuple):
-    """The keys of some settings: their names by `folded` name, as typed, and when plain."""
+    """Lookup structures for recognising the keys of a set of settings.
+
+    Attributes:
+        names: Maps the `folded` form of each name or alias to the setting's real name.
+        typed: Matches a key and its separator in any accepted spelling.
+        plain: Matches a key and its colon in the strict syntax.
+    """
 
     names: Mapping[str, str]
     typed: re.Pattern[str]
@@ -91,9 +99,10 @@ def _keys(settings: tuple[str, ...]) -> _Keys:
 def respell(
     text: str, complaints: ErrorCollector, settings: Mapping[str, Setting] = SETTINGS
 ) -> str:
-    """Return `text`, which may have these `settings`, in the plain syntax.
+    """Rewrite the `.conf` `text` in the strict syntax, so that `seed = 7;` becomes `SEED: 7`.
 
-    A line that is meant to do something but does not say what is reported, and becomes a comment.
+    `settings` are the allowed settings. A line that looks like a setting or an action but is
+    ambiguous is reported to `complaints`, and becomes a comment.
     """
     text, wrappers = unwrap(text)
     for note in wrappers:
@@ -112,9 +121,11 @@ def respell(
 
 
 class _Speller:
-    """Respells the lines of one file, in order.
+    """Rewrites the lines of one file in the strict syntax. The lines must be passed in order.
 
-    has_begun: whether there was a setting or an action; title: numbers of the lines before it.
+    Attributes:
+        has_begun: Whether a setting or an action has been seen.
+        title: The numbers of the prose lines before the first setting or action.
     """
 
     def __init__(
@@ -158,7 +169,8 @@ class _Speller:
             return f"# {line}"
         for inner in dict.fromkeys((_unwrapped(text), text)):
             plain = self._settings(inner) or self._action(inner)
-            if not plain and not inner.isascii():  # such as full-width letters
+            # For example, the line may have full-width letters.
+            if not plain and not inner.isascii():
                 plain = self._settings(unicodedata.normalize("NFKC", normalize(inner)))
             if plain:
                 self.has_begun = True
@@ -171,14 +183,17 @@ class _Speller:
         return line
 
     def _takes_as_plain(self, line: str) -> bool:
-        """Return whether a line needs none of the large patterns, which are slow to compile."""
+        """Return whether `line` is obviously in the strict syntax, and record any setting in it.
+
+        This fast path avoids the large patterns, which are slow to compile.
+        """
         if (setting := _PLAIN_SETTING.fullmatch(line)) and setting[1] in SETTINGS:
             self._given.add(setting[1])
             return True
         return bool(_PLAIN_OPERATION.fullmatch(line))
 
     def _settings(self, text: str) -> str:
-        """Return a line that begins with settings; nothing for any other."""
+        """Rewrite a line that begins with a setting. Return an empty string for any other line."""
         plain, position = "", 0
         while key := self._keys.typed.match(text, position):
             name, plain_key = self._keys.names[folded(key["name"])], self._keys.plain
@@ -195,7 +210,9 @@ class _Speller:
                 self._needs_value = text[position : position + 1] in ("", "#")
                 return plain + text[position:]
             word = _one_word(value["value"])
-            if name not in SETTINGS:  # a node's word must not get a hyphen in place of a blank
+            # Validate the original text, so that a blank in a node's value is not silently turned
+            # into a hyphen.
+            if name not in SETTINGS:
                 self._known[name].read(value["value"])
             if name == "ALLOW":
                 word = ",".join(re.findall(r"\b(?!and\b)\w+", value["value"])) or word
@@ -220,11 +237,12 @@ class _Speller:
         return plain + rest
 
     def _is_setting(self, name: str, key: re.Match[str], value: re.Match[str] | None) -> bool:
-        """Return whether this is no prose that begins like a setting, such as `node 3 fails`."""
+        """Return whether the match is a real setting, and not prose such as `node 3 fails`."""
         has_sign = key["sign"].strip() not in ("", "-", "–", "—")
         if key["name"].isupper() and has_sign:
             return True
-        if name in VERBS and not has_sign:  # a constant DELAY, and a fault that lacks its tick
+        # If a node has a constant DELAY, then `DELAY 3` could also be a fault without its tick.
+        if name in VERBS and not has_sign:
             return False
         if value is None or (name in self._given and folded(key["name"]) != folded(name)):
             return False
@@ -243,7 +261,7 @@ class _Speller:
         return True
 
     def _action(self, text: str) -> str:
-        """Return a line of the timeline; nothing for any other."""
+        """Rewrite a timeline line as `AT <tick> ...`. Return an empty string for any other line."""
         tick, plain = _TICK.match(text), _PLAIN_TICK.match(text)
         if plain and tick and plain.end() == tick.end():
             head, action = plain[0], text[plain.end() :]
@@ -271,7 +289,7 @@ class _Speller:
         return head + respelled
 
     def _check_prose(self, text: str) -> None:
-        """Raise `ScenarioError` unless `text` can be a title or a remark."""
+        """Raise `ScenarioError` if `text` looks like a malformed action or setting, not prose."""
         is_prose = _is_operation(text) and (
             not text[:4].isupper() or re.search(r"(?i)\b(test|scenario)", text)
         )
@@ -298,7 +316,7 @@ class _Speller:
 
 
 def _unwrapped(text: str) -> str:
-    """Return a line without the marks of a list or table, and the quotes of a cell."""
+    """Return `text` without a list bullet, the bars of a table row, or the quotes of a CSV cell."""
     if bullet := _BULLET.match(text):
         text = text[bullet.end() :]
     if row := re.fullmatch(r"\|([^|]++)\|(.+)\|", text.rstrip()):
@@ -311,7 +329,10 @@ def _unwrapped(text: str) -> str:
 
 
 def _one_word(value: str) -> str:
-    """Return a value without quotes and blanks, where that keeps its meaning."""
+    """Turn a value into one unquoted word, or return it unchanged if that is not possible.
+
+    For example, `10 000` becomes `10000`, and `case 1` becomes `case-1`.
+    """
     word = re.sub(r"(?<=\d)\s+(?=\d{3}\b|%)", "", read_word(value).strip())
     word = re.sub(r"(?<=[A-Za-z])\s", "-", word)
     return word if re.fullmatch(rf"[^\s#{_MARKS}][^\s#]*", word) else value
@@ -323,7 +344,7 @@ def _is_operation(text: str) -> bool:
 
 
 def _is_action(text: str, has_tick: bool = False) -> bool:
-    """Return whether `text` is meant as an action, unlike `partition of two racks`."""
+    """Guess whether `text` is meant as an action, and is not prose like `partition of racks`."""
     words = re.findall(r"[^\W\d_]+|\d+", re.split("#|//", text[:200])[0])
     if not words or not text.startswith(words[0]):
         return False

@@ -1,7 +1,8 @@
-"""Scenarios that releases before 0.8 stored stay the runs that they were.
+"""Keep the meaning of scenario texts that were stored by releases before 0.8.
 
-Those releases knew the plain syntax only: below a file of the course they passed over `SEED=7`, and
-curly quotes were part of a key.  Such a text is rewritten to say so.
+Those releases did not have `spelling`. For example, they ignored `SEED=7` after the course's
+settings, and treated curly quotes as part of a key. Such a text is rewritten with explicit comments
+and quotes, so that it still gives the same run.
 """
 
 import re
@@ -15,12 +16,15 @@ from ringscope.scenario.conf_syntax import ErrorCollector, normalize_text, parse
 from ringscope.scenario.settings import SETTINGS
 from ringscope.scenario.spelling import respell
 
-#: How `run_to_conf` ends a file.
+#: Matches the end of a file that `run_to_conf` wrote under rules 6 or 7.
 _SAVED = lazy_pattern(r"^RULES: [67]\n(# by hand\n(AT .*\n)+)?\Z", re.MULTILINE)
 
 
 def as_stored(text: str) -> str:
-    """Return a text that means today what `text` means in the plain syntax, mostly itself."""
+    """Rewrite a stored `.conf` text so that `respell` cannot change its original meaning.
+
+    Most texts need no change and are returned as they are.
+    """
     with suppress(ScenarioError):
         if respell(text, ErrorCollector("")) == text:
             return text
@@ -30,13 +34,13 @@ def as_stored(text: str) -> str:
             lines += _comments(plain[end : entry.key_start])
             lines.append(f"{entry.key}: {entry.value}" if entry.key else stored_line(entry.value))
             end = entry.end
-    except ScenarioError:  # then it never was a run
+    except ScenarioError:  # An invalid text cannot be a stored run.
         return text
     return "\n".join([*lines, *_comments(plain[end:])]) + "\n"
 
 
 def stored_line(line: str) -> str:
-    """Return an `AT` line with quotes around each key and value that needs them today."""
+    """Return a stored `AT` line with quotes added where a key or value could be misread."""
     plain = str(parse_line(line))
     if '"' not in plain:
         return line
@@ -45,7 +49,10 @@ def stored_line(line: str) -> str:
 
 
 def as_saved(text: str) -> NotedText:
-    """Return `as_stored` of a file that Ringscope saved as a run, and any other text as it is."""
+    """Apply `as_stored` if `text` is a run that Ringscope saved under rules 6 or 7.
+
+    Any other text is returned unchanged. If the text is rewritten, the result has a note about it.
+    """
     plain = normalize_text(text)
     is_saved = _SAVED.search(plain) and re.search(r"\bSEED\s*:", plain)
     if not is_saved or (stored := as_stored(text)) == text:

@@ -1,4 +1,4 @@
-"""Scenarios for users' nodes: a `.py` stands wherever a `.conf` may."""
+"""Build scenarios for a user's node, so that a `.py` file can be used wherever a `.conf` can."""
 
 import re
 from os import PathLike
@@ -29,7 +29,10 @@ _OPERATIONS = (
 
 
 def node_code(node: NodeSource | Named | NodeCode) -> NodeCode:
-    """Load a node that the user of this machine names; never call it with a client's input."""
+    """Load a node from a class, a path or a name, which executes its code.
+
+    Call this only with input from the local user, and never with input from a remote client.
+    """
     if isinstance(node, NodeCode):
         return node
     if isinstance(node, type):
@@ -43,20 +46,22 @@ def node_code(node: NodeSource | Named | NodeCode) -> NodeCode:
 
 
 def scenario_of(code: NodeCode) -> Scenario:
-    """Return the node's `SCENARIO`; without one, a crash and the operations that it handles."""
+    """Return the node's own `SCENARIO`, or `default_scenario` if it has none."""
     text = dedent(code.scenario).strip() + "\n" if code.scenario else _default_text(code)
     return parse_with_node(text, code.name, f"SCENARIO of {code.name}", code)
 
 
 def default_scenario(code: NodeCode) -> Scenario:
-    """Return the scenario that the node would have without a `SCENARIO`."""
+    """Return a generated scenario for the node: a few operations, and a crash if it allows one."""
     return parse_with_node(_default_text(code), code.name, "the default scenario", code)
 
 
 def course_scenarios(code: NodeCode) -> list[Scenario]:
-    """Return the course's scenarios for a node: MP1 if it keeps members, MP2 if it has clients.
+    """Return the course's test scenarios that apply to a node, each set up to run that node.
 
-    Raises `ScenarioError` if neither applies.
+    The membership tests (MP1) apply if the node keeps a member list, and the store tests (MP2) if
+    it handles the store's operations. A C++ solution with a store gets only the store tests. Raises
+    `ScenarioError` if no test applies.
     """
     files = shipped()
     played = [
@@ -74,7 +79,7 @@ def course_scenarios(code: NodeCode) -> list[Scenario]:
 
 
 def can_be_graded(scenario: Scenario) -> bool:
-    """Return whether `course_scenarios` has any for a scenario's node, without reading them."""
+    """Return whether any course test applies to the scenario's node, without reading the tests."""
     code = scenario.code
     if code is None or not scenario.capabilities.has_course_points:
         return False
@@ -82,7 +87,10 @@ def can_be_graded(scenario: Scenario) -> bool:
 
 
 def limit_scale(code: NodeCode, scenario: Scenario) -> int:
-    """Return by how much the limits of `nodes.runaway` grow in a run of `code`; 0: it has none."""
+    """Return the factor by which the resource limits in `nodes.runaway` are scaled for this run.
+
+    The factor grows with the number of peers and operations. It is 0 if the run has no limits.
+    """
     if not (code.has_limits and scenario.rules >= RUN_LIMITS and can_be_graded(scenario)):
         return 0
     peers = max([scenario.peers, *(one.peer for one in scenario.timeline if isinstance(one, Join))])
@@ -94,9 +102,10 @@ def _is_store(code: NodeCode) -> bool:
 
 
 def parse_with_node(text: str, name: str, source: str, code: NodeCode) -> Scenario:
-    """Return the scenario `text` with all peers running `code`, whatever node it names.
+    """Parse the `.conf` `text` with all peers running `code`, replacing any `NODE` in the text.
 
-    A shipped scenario gets the operations of the node's workload in place of the store's.
+    If the text is a shipped scenario and the node has its own workload, the store's operations are
+    translated to that workload. `source` is the file name to show in errors.
     """
     if code.workload and name in shipped() and text == read_conf(shipped()[name]):
         timeline = parse_scenario(text, name, source).timeline
@@ -108,7 +117,7 @@ def parse_with_node(text: str, name: str, source: str, code: NodeCode) -> Scenar
         code = code_for(code, parse_entries(text, complaints, settings))
         text = with_value(text, "NODE", code.reference)
     except ScenarioError:
-        # This raises it with the name of the file, and with all other mistakes.
+        # Parsing the whole text raises a better error, with the file name and all other errors.
         is_named = re.search(r"(?im)^\W*NODE\b", text)
         parse_scenario(text if is_named else f"{text}\nNODE: {code.reference}", name, source)
         raise

@@ -1,7 +1,9 @@
-"""What the peers of a run offer, and the words for them: one file for each kind of peer.
+"""Describe which features each kind of peer supports, and how messages to users refer to it.
 
-Cluster, properties, explanations and failure search read this declaration instead of asking what
-the peers run.  It follows from the scenario alone, so it is known before a run begins.
+Start reading with `declaration`, which defines `Capabilities`. The other modules fill it in for one
+kind of peer each. The cluster, the properties, the explanations and the failure search read these
+fields instead of testing the kind of peer. The fields depend only on the scenario, so they are
+known before a run begins.
 """
 
 from functools import lru_cache
@@ -31,9 +33,9 @@ _BY_LANGUAGE = {
 
 @lru_cache(maxsize=32)
 def node_capabilities(code: "NodeCode", membership: str, rules: int = NEWEST_RULES) -> Capabilities:
-    """Return what a user's code offers under this setting of `MEMBERSHIP`."""
+    """Return the capabilities of a user's code, for these values of `MEMBERSHIP` and `RULES`."""
     return _BY_LANGUAGE[code.language](code, membership, rules)
 
 
-#: Its name in release 0.9.
+#: The name of `features_under` in release 0.9.
 habits_under = features_under

@@ -1,4 +1,4 @@
-"""What a student's C++ declares: what the course's assignment asks of it."""
+"""The capabilities of a student's C++ solution, which follow from the course's assignment."""
 
 from typing import TYPE_CHECKING, cast
 
@@ -9,7 +9,7 @@ if TYPE_CHECKING:
     from ringscope.nodes.cpp.code import CppCode
     from ringscope.nodes.loading.code import NodeCode
 
-#: The course's driver begins with the store so many ticks after it has started the last peer.
+#: The course's driver starts the store this many ticks after it has started the last peer.
 _STORE_DELAY = 51
 _NO_MP1 = (
     "{}/ has MP2Node.cpp, but no MP1Node.cpp; copy your MP1Node files beside it, or play it on a "
@@ -18,7 +18,7 @@ _NO_MP1 = (
 
 
 def cpp_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabilities:
-    """Return what a folder of C++ offers, as its differences from a class in Python."""
+    """Return the capabilities of a C++ solution, derived from those of a Python node."""
     offered = python_capabilities(code, membership, rules)
     lacks_mp1 = membership == "NODE" and not cast("CppCode", code).has_mp1
     of_store = ["replicas", "consistency", "progress"] if offered.operations else []

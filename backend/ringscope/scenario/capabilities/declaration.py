@@ -1,4 +1,4 @@
-"""What every kind of peer declares: its `Capabilities`, and the `PeerWords` for it."""
+"""The types `Capabilities` and `PeerWords`, which describe a kind of peer."""
 
 from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Literal, NamedTuple, TypeAlias
@@ -17,24 +17,29 @@ PeerKind: TypeAlias = Literal["store", "Python", "C++", "program"]
 
 
 def accept_any_words(action: Action) -> None:
-    """Do nothing; this is `Capabilities.check_choices` for peers without a workload."""
+    """Accept any action. This is `Capabilities.check_choices` for peers without a workload."""
 
 
 class PeerWords(NamedTuple):
-    """The parts of sentences that depend on what the peers run, in the terms of that code.
+    """Phrases for messages to the user whose wording depends on the kind of code that peers run.
 
-    member_list: what a peer's view of the group is called.
-    outcomes: by outcome other than a success, how a sentence about an operation goes on.
-    no_answer: a clause that says that no peer has answered an operation.
-    joins, leaves, returns_with_disk, returns_without_disk: what a peer does, as in "Peer 3 leaves".
-    no_error: a sentence that says that their code has not failed.
-    keeps_members: what their code does if it has its own member lists.
-    replay: a sentence on how to play a finding of the failure search.
-    official_grade: a sentence on where else they are graded; empty: nowhere.
-    Ringscope no longer prints it, but programs written for release 0.11 can read it.
-    power_cut: a sentence after a verdict that may rest on the power cut of `{line}`; empty: they
-    cannot tell one from `KILL`.
-    source, title: the file or folder of a user's code, and what that code is called.
+    Attributes:
+        member_list: The noun for a peer's view of the group, such as "ring".
+        outcomes: Maps each unsuccessful outcome of an operation to a phrase, such as "is refused".
+        no_answer: A clause which says that no peer has answered an operation.
+        joins: The verb phrase for a peer that joins, as in "Peer 3 asks to join".
+        leaves: The verb phrase for a peer that leaves.
+        returns_with_disk: The verb phrase for a peer that restarts with its disk.
+        returns_without_disk: The verb phrase for a peer that restarts without its disk.
+        no_error: A sentence which says that the peers' code has not failed.
+        keeps_members: The verb phrase for code that maintains its own member lists.
+        replay: A sentence on how to reproduce a finding of the failure search.
+        official_grade: A sentence on how to get the official grade, or empty. Ringscope does not
+            print it, but programs written for release 0.11 can read it.
+        source: The file or folder of the user's code.
+        title: The display name of the user's code.
+        power_cut: A sentence to add to a verdict that may be due to the power cut in `{line}`. It
+            is empty if the peers cannot distinguish a power cut from `KILL`.
     """
 
     member_list: str
@@ -54,56 +59,68 @@ class PeerWords(NamedTuple):
 
 
 class Capabilities(NamedTuple):
-    """What the peers of a run offer.
+    """The features that the peers of a run support, and the guarantees that are expected of them.
 
-    kind: the key of the few tables that choose code for them, such as their host.
-    words: how sentences speak of them.
-    operations: the kinds of client operations that they handle; None: all.
-    properties: the names of those that they are meant to have; None: all.
-    invariants: what their author states about them, in a sentence each.
-    has_member_lists: each has a list of live members, so peers can join and leave.
-    needs_protocol: a membership protocol of Ringscope has to keep these lists for them.
-    uses_ring: the copies of a key belong on its replica set.
-    has_versions: they report the versions of their copies; otherwise these are inferred.
-    has_message_sizes: the sizes of their messages are known.
-    interprets_values: they may compute with the values that clients write.
-    uses_disk: they read their disk after a restart with `KEEP`.
-    relies_on_disk: a restart without `KEEP` is a fault that they are not written for.
-    may_crash: an error in their code can crash a peer in any of its turns.
-    can_be_copied: a pickled copy continues exactly as they do, so checkpoints work.
-    messages: the kinds of their messages; None: not known before a run.
-    eventualities: what their author expects to become true.
-    liveness_forms: the form of each of the `eventualities`.
-    detects_within: the ticks in which one list, and all, have to drop a crashed peer, if stated.
-    flawed_claims: by the name of its property, the cure for a claim that cannot be checked.
-    recovery: when that, and answers to clients, are due.
-    assumptions: what their author has declared; `Scenario.assumptions` has those in force.
-    workload: what their clients ask; None: the operations of the store.
-    gossip: the kinds of the messages that they send in the membership layer themselves.
-    positions: where their ring puts peers and keys.
-    fixed_settings: keys of a `.conf`, each with the only value that they can run with.
-    store_delay: ticks from the start of the last peer until they take operations; None: at once.
-    needs_calm: nothing is known of their protocol, so liveness is due only in calm periods.
-    may_block: their workload is a user's own, so an operation may have to wait, as for a lock.
-    waiting: the kinds of operations that its model may refuse, and so they may let wait.
-    reads_clock: their code may look at the time, so that a wrong clock can matter.
-    shows_variables: their variables can be read before and after each handler.
-    has_steps: a crash can cut a handler short at any of its sends.
-    shows_rounds: their operations have known rounds, each of which a quorum of replies decides.
-    is_graded_as_both: if they have lists and a store, the tests of MP1 grade them besides MP2's.
-    writes_log: they write the lines of dbg.log about members and results themselves.
-    may_borrow_lists: a membership protocol of Ringscope may take the place of their own.
-    missing_code: what to add, if they lack code that this scenario would call; else "".
-    is_remote: they live in another process, which a tick has to wait for.
-    default_settings: keys of a `.conf`, each with the value that it has for them unless it is set.
-    settle_ticks: their group has no fault to bear before this tick, since it is still forming.
-    tick_ms: the milliseconds that a tick has on their clocks; None: their clocks count ticks.
-    has_course_points: the course's scenarios and points apply to them.
-    make_error: returns why the course cannot build their code, which plays here; "" if it can.
-    constants: those of their code that a scenario sets, by name.
-    check_choices: raises `ScenarioError` if an action has a word outside its `Literal`.
-    unread: the settings that they never read, each with a clause on what it still decides, if
-    anything; and `KEEP`, with the reason, if no restart gives them anything back.
+    Attributes:
+        kind: The kind of peer. A few tables use it to select code, such as the host.
+        words: Phrases for messages about these peers.
+        operations: The kinds of client operations that the peers handle, or None for all.
+        properties: The names of the properties that the peers should have, or None for all.
+        invariants: The invariants that the author has declared, each as a sentence.
+        has_member_lists: Whether each peer has a list of live members, so peers can join and leave.
+        needs_protocol: Whether a built-in membership protocol must maintain those lists.
+        uses_ring: Whether the copies of a key belong on its replica set on the ring.
+        has_versions: Whether peers report the versions of copies. If not, versions are inferred.
+        has_message_sizes: Whether the sizes of messages are known.
+        interprets_values: Whether peers may compute with the values that clients write.
+        uses_disk: Whether peers read their disk after a restart with `KEEP`.
+        relies_on_disk: Whether a restart without `KEEP` is a fault that the code need not survive.
+        may_crash: Whether an error in the peers' code can crash a peer in any turn.
+        can_be_copied: Whether a pickled copy behaves exactly like the original, so that checkpoints
+            work.
+        messages: The kinds of messages that the peers send, or None if not known before a run.
+        eventualities: The liveness conditions that the author has declared, each as a sentence.
+        detects_within: The number of ticks within which the first member list, and then all lists,
+            must drop a crashed peer. It is None if the author has not declared this.
+        flawed_claims: Maps the name of a property that cannot be checked to a suggested fix.
+        recovery: When the liveness conditions must hold, and when clients must get answers.
+        assumptions: The assumptions about faults that the author has declared.
+            `Scenario.assumptions` has those that apply to a run.
+        workload: The operations that clients request, or None for the store's operations.
+        gossip: The kinds of messages that the peers' own code sends in the membership layer.
+        positions: The functions that place peers and keys on the ring.
+        fixed_settings: (setting, value) pairs for settings that must have exactly that value.
+        store_delay: The number of ticks from the start of the last peer until the peers accept
+            operations, or None if they do so at once.
+        needs_calm: Whether liveness is required only in fault-free periods, because nothing is
+            known about the peers' protocol.
+        may_block: Whether an operation may have to wait, for example for a lock. This is assumed
+            for any workload that a user has written.
+        waiting: The kinds of operations that the workload's model may refuse, and that the peers
+            may therefore keep waiting.
+        reads_clock: Whether the code may read the time, so that a wrong clock can matter.
+        shows_variables: Whether a peer's variables can be read before and after each handler.
+        shows_rounds: Whether operations have known rounds, each decided by a quorum of replies.
+        is_graded_as_both: Whether code with both member lists and a store gets the membership tests
+            (MP1) as well as the store tests (MP2).
+        writes_log: Whether the peers' code writes the dbg.log lines about members and results.
+        is_remote: Whether the peers run in another process, which each tick has to wait for.
+        may_borrow_lists: Whether a built-in membership protocol may replace the peers' own.
+        missing_code: An error message if code is missing that this scenario would call, else empty.
+        default_settings: (setting, value) pairs that replace the usual defaults for these peers.
+        settle_ticks: The tick before which the group is still forming, and need not survive faults.
+        tick_ms: The length of a tick in milliseconds on the peers' clocks, or None if their clocks
+            count ticks.
+        has_course_points: Whether the course's scenarios and points apply.
+        make_error: Returns the reason why the course cannot build code that runs in Ringscope, or
+            an empty string if it can.
+        unread: Maps each setting that the peers never read to a clause about any effect that it
+            still has. It also maps `KEEP` to a reason if a restart never restores any data.
+        has_steps: Whether a crash can interrupt a handler at any of its sends.
+        constants: The constants of the peers' code that a scenario can set, by name.
+        check_choices: Raises `ScenarioError` if an argument of an action is not one of the values
+            of its `Literal` type.
+        liveness_forms: The form of each of the `eventualities`, such as "eventually_always".
     """
 
     name: str
@@ -157,19 +174,19 @@ class Capabilities(NamedTuple):
 
     @property
     def has_clients(self) -> bool:
-        """Whether they handle any client operation."""
+        """Whether the peers handle at least one kind of client operation."""
         return self.operations is None or bool(self.operations)
 
     def handles(self, kind: str) -> bool:
-        """Return whether they handle client operations of this kind."""
+        """Return whether the peers handle client operations of this kind."""
         return self.operations is None or kind in self.operations
 
     @property
     def uses_quorums(self) -> bool:
-        """A field of release 0.9, which only told the kind."""
+        """Whether the peers run the built-in store. Kept for compatibility with release 0.9."""
         return self.kind == "store"
 
     @property
     def follows_course(self) -> bool:
-        """A field of release 0.9, which only told the kind."""
+        """Whether the peers run a C++ solution. Kept for compatibility with release 0.9."""
         return self.kind == "C++"

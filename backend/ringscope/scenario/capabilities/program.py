@@ -1,4 +1,4 @@
-"""What an ordinary Python program declares, as far as its class and its trial show."""
+"""The capabilities of a socket program, derived from its `Program` class and a trial run."""
 
 from typing import TYPE_CHECKING, cast
 
@@ -15,13 +15,14 @@ _POWER_CUT = "{line} was a power cut, which closes no connection; KILL ends only
 
 
 def program_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabilities:
-    """Return what a class derived from `Program` offers, as its differences from a `Node`."""
+    """Return the capabilities of a `Program` subclass, derived from those of a Python node."""
     offered, program = python_capabilities(code, membership, rules), cast("ProgramCode", code)
     unjudged = [*(() if program.judges_lists else _OF_LISTS), "convergence"]
     unjudged += ["progress"] if program.pace.settled is None else []
     implied = [one for one in offered.properties or () if one not in unjudged]
     cures = {"completeness": program.unjudged} if program.unjudged else {}
-    unread = {word: text for word, text in offered.unread.items() if word != "KEEP"}  # its files
+    # `KEEP` always has an effect, because it keeps the program's files.
+    unread = {word: text for word, text in offered.unread.items() if word != "KEEP"}
     if unread.get("T_CLEANUP"):
         unread["T_CLEANUP"] += "; detects_within in its class states a bound"
     words = offered.words._replace(

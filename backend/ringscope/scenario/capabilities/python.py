@@ -1,4 +1,4 @@
-"""What a user's class in Python declares, as far as its code shows."""
+"""The capabilities of a user's Python `Node`, derived from inspecting its code."""
 
 from collections.abc import Collection, Sequence
 from typing import TYPE_CHECKING
@@ -18,16 +18,19 @@ if TYPE_CHECKING:
     from ringscope.nodes.inspection.feature_use import FeatureUse
     from ringscope.nodes.loading.code import NodeCode
 
-#: A finding does not know where the code is; the shell prints the whole command beside it.
+#: A finding does not record where the code is. The command line prints the full command next to it.
 REPLAY_WITH_CODE = "To see it, run this file with --properties, and name your code with --node."
-#: The settings that a constant of the same name follows.  Another one, such as `TICKS` or `KEYS`,
-#: hardly means in a class what it does in a scenario.
+#: The built-in settings that also set a node's constant of the same name. Other names, such as
+#: `TICKS` or `KEYS`, rarely mean the same in a class as in a scenario.
 _OF_MEMBERSHIP = ("FANOUT", "T_FAIL", "T_CLEANUP")
 _OF_STORE = ("REPLICAS", "VIRTUAL_NODES", "READ_QUORUM", "WRITE_QUORUM")
 
 
 def features_under(code: "NodeCode", rules: int) -> "FeatureUse":
-    """Return what a node is taken to do in a run with these rules."""
+    """Return the features (disk, ring, member list, ...) that a node uses under these `rules`.
+
+    Older rules detect features differently, and stored runs must not change.
+    """
     features = code.features if rules >= SEPARATE_PEERS else code.assumed_features
     if features.has_fixed_ring and rules < FIXED_RING:
         return features._replace(uses_members=True, has_fixed_ring=False)
@@ -35,7 +38,7 @@ def features_under(code: "NodeCode", rules: int) -> "FeatureUse":
 
 
 def python_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabilities:
-    """Return what a class derived from `Node` offers under this setting of `MEMBERSHIP`."""
+    """Return the capabilities of a `Node` subclass, given `MEMBERSHIP` and `RULES`."""
     features = features_under(code, rules)
     gossip, messages = code.kinds
     constants = settable_constants(code, membership, rules)
@@ -63,7 +66,7 @@ def python_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabi
         uses_disk=features.uses_disk,
         relies_on_disk=features.uses_disk,
         may_crash=True,
-        can_be_copied=False,  # the copy of a set may iterate in another order
+        can_be_copied=False,  # A copied set may iterate in a different order.
         messages=messages,
         eventualities=[text for text, _ in code.eventualities],
         flawed_claims=code.flawed_claims,
@@ -87,7 +90,11 @@ def python_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabi
 
 
 def settable_constants(code: "NodeCode", membership: str, rules: int) -> NodeConstants:
-    """Return `Capabilities.constants`; above a membership protocol, `FANOUT` is that protocol's."""
+    """Return the constants of the node's class that a scenario can set.
+
+    If a built-in membership protocol runs, `FANOUT`, `T_FAIL` and `T_CLEANUP` configure that
+    protocol and not the node.
+    """
     if rules < NODE_SETTINGS:
         return NodeConstants()
     shared = (*_OF_STORE, *(_OF_MEMBERSHIP if membership == "NODE" else ()))
@@ -99,13 +106,16 @@ def settable_constants(code: "NodeCode", membership: str, rules: int) -> NodeCon
 
 
 def _ring_defaults(code: "NodeCode", unread: Collection[str]) -> list[tuple[str, int]]:
-    """Return the defaults of a node with a layout and no `replicas`: a key has just its owner."""
+    """Return default settings for one copy per key, if a node has a ring layout but no replicas."""
     names = ("REPLICAS", "READ_QUORUM", "WRITE_QUORUM")
     return [(name, 1) for name in names if code.layout and {*names} <= {*unread}]
 
 
 def _unread(code: "NodeCode", features: "FeatureUse", membership: str) -> dict[str, str]:
-    """Return `Capabilities.unread`: a setting that is no constant may still steer the host."""
+    """Return the settings that have no effect on this node, in the form of `Capabilities.unread`.
+
+    A setting also counts as read if the host uses it on the node's behalf.
+    """
     has_protocol, has_clients = membership != "NODE", bool(code.operations)
     is_read = {
         "FANOUT": has_protocol,
@@ -131,7 +141,7 @@ def _unread(code: "NodeCode", features: "FeatureUse", membership: str) -> dict[s
 
 
 def _may_read_clock(code: "NodeCode") -> bool:
-    """Return False only if all code is Python, and none of it names `now`."""
+    """Return False only if `code` is a Python node in which the name `now` never appears."""
     from ringscope.nodes.loading.code import NodeCode
     from ringscope.nodes.loading.loop_guard import nested_code
 
@@ -163,11 +173,13 @@ def _words(code: "NodeCode") -> PeerWords:
 
 
 def _node_properties(code: "NodeCode", features: "FeatureUse") -> Sequence[str]:
-    """Return the properties that a node names, or else those that its handlers imply."""
+    """Return the properties that the node lists, or else those that its features imply."""
     if (named := code.cls.properties) is not None:
         return [named] if isinstance(named, str) else named
     is_judged = code.workload or {"create", "read"} <= {*code.operations}
     of_store = ["consistency"] if is_judged else []
-    if code.operations:  # copies of a consistent store may differ for ever, if its reads know that
+    # A consistent store need not converge: its copies may differ forever if its reads allow for
+    # that.
+    if code.operations:
         of_store += ["progress"] if of_store else ["progress", "convergence"]
     return of_store + (["completeness", "accuracy", "agreement"] if features.keeps_members else [])

@@ -1,4 +1,4 @@
-"""What the built-in store declares."""
+"""The capabilities of the built-in store."""
 
 from typing import get_args
 
@@ -41,7 +41,7 @@ STORE_CAPABILITIES = Capabilities(
     relies_on_disk=False,
     may_crash=False,
     can_be_copied=True,
-    messages=(  # the kind of a query is that of its operation
+    messages=(  # A query has the kind of its operation.
         *get_args(OperationKind),
         *(one.kind for one in get_args(StoreMessage) if isinstance(one.kind, str)),
     ),
