@@ -64,10 +64,10 @@ class FrozenValue:
     _defaults: ClassVar[dict[str, Any]] = {}
 
     def __init_subclass__(cls) -> None:
-        own = [name for name, hint in _hints(cls).items() if get_origin(hint) is not ClassVar]
-        kept = {name: value for name, value in cls._defaults.items() if name not in own}
-        cls._names = tuple(dict.fromkeys((*cls._names, *own)))
-        cls._defaults = kept | {name: vars(cls)[name] for name in own if name in vars(cls)}
+        new_names = [name for name, hint in _hints(cls).items() if get_origin(hint) is not ClassVar]
+        kept = {name: value for name, value in cls._defaults.items() if name not in new_names}
+        cls._names = tuple(dict.fromkeys((*cls._names, *new_names)))
+        cls._defaults = kept | {name: vars(cls)[name] for name in new_names if name in vars(cls)}
 
     def __init__(self, *values: Any, **named: Any) -> None:
         if not named and len(values) == len(self._names):
@@ -129,7 +129,9 @@ class Action(FrozenValue):
     @cache
     def parameters(cls) -> tuple[Parameter, ...]:
         """Return the parameters of this kind of action, in the order in which a line has them."""
-        hints = {name: hint for one in reversed(cls.__mro__) for name, hint in _hints(one).items()}
+        hints = {
+            name: hint for base in reversed(cls.__mro__) for name, hint in _hints(base).items()
+        }
         return tuple(_field(cls, name, hints[name]) for name in cls._names[1:])
 
     @classmethod
@@ -152,8 +154,8 @@ class Action(FrozenValue):
 
     @classmethod
     def _values(cls, line: LineParser) -> Iterator[Any]:
-        for place, field in enumerate(cls.parameters()):
-            if field.is_optional and not (line.words and cls._is_next(place, line)):
+        for index, field in enumerate(cls.parameters()):
+            if field.is_optional and not (line.words and cls._is_next(index, line)):
                 yield field.default
                 continue
             if field.keyword:
@@ -162,9 +164,9 @@ class Action(FrozenValue):
         line.expect_end()
 
     @classmethod
-    def _is_next(cls, place: int, line: LineParser) -> bool:
+    def _is_next(cls, index: int, line: LineParser) -> bool:
         """Return whether the next word belongs to the parameter at `index` and not a later one."""
-        field, *later = cls.parameters()[place:]
+        field, *later = cls.parameters()[index:]
         if field.leading_words:
             return line.next_is(*field.leading_words)
         return not line.next_is(*(word for other in later for word in other.leading_words))

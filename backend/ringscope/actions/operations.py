@@ -87,7 +87,7 @@ class ClientOperation(Action):
         cls.compares = cls.compares or "allows" in vars(cls)
         cls.is_exclusive = cls.writes and (cls.compares or not cls.is_blind)
         cls.rounds = 2 if cls.writes else 1
-        cls.operand_names = tuple(one for one in cls._names if one not in ClientOperation._names)
+        cls.operand_names = tuple(name for name in cls._names if name not in ClientOperation._names)
         cls._names = ("tick", "key", *cls.operand_names, "value", "via")
         if cls.stores:
             cls._defaults.pop("value", None)

@@ -251,8 +251,8 @@ class SpanType(ParamType):
 
     def describe(self, value: tuple[int, int]) -> str:
         least, most = value
-        some = f"{least} to {most}" if least < most else str(most)
-        return f"{some} {verb(most, 'tick', 'ticks')}"
+        amount = f"{least} to {most}" if least < most else str(most)
+        return f"{amount} {verb(most, 'tick', 'ticks')}"
 
     def short_label(self, value: tuple[int, int]) -> str:
         return f"+{self.format(value)}"
@@ -509,11 +509,11 @@ def parse_peers(line: LineParser, text: str, expected: str, named: set[int]) -> 
     if not text:
         raise line.error(expected)
     peers: list[int] = []
-    for some in line.read(text, expected, read_peers, line.peers):
-        if twice := named.intersection(some):
+    for span in line.read(text, expected, read_peers, line.peers):
+        if twice := named.intersection(span):
             raise ScenarioError(f"{line.verb} names peer {min(twice)} twice; remove one")
-        named.update(some)
-        peers.extend(some)
+        named.update(span)
+        peers.extend(span)
     return tuple(peers)
 
 

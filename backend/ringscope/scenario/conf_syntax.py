@@ -307,9 +307,12 @@ def with_value(text: str, key: str, value: str | None) -> str:
 
 def with_timeline(text: str, lines: Iterable[str]) -> str:
     """Return the `.conf` text with its `AT` lines replaced by `lines`. `text` must be valid."""
-    mine = [entry for entry in parse_entries(text, ErrorCollector("")) if entry.key is None]
+    old = [entry for entry in parse_entries(text, ErrorCollector("")) if entry.key is None]
     text = normalize_text(text)
-    starts, ends = [0, *(one.end + 1 for one in mine)], [*(one.start for one in mine), len(text)]
+    starts, ends = (
+        [0, *(entry.end + 1 for entry in old)],
+        [*(entry.start for entry in old), len(text)],
+    )
     text = "".join(text[start:end] for start, end in zip(starts, ends, strict=True))
     return with_final_newline(text) + "".join(f"{line}\n" for line in lines)
 

@@ -19,7 +19,7 @@ LOSS_TICKS = (51, 301)
 CRASH_TICK = 100
 TEST_TICKS = (150, 175, 225, 275, 285)
 
-CONSONANTS, VOWELS = (np.frombuffer(one, np.uint8) for one in (b"lmnrstkbdfv", b"aeiou"))
+CONSONANTS, VOWELS = (np.frombuffer(letters, np.uint8) for letters in (b"lmnrstkbdfv", b"aeiou"))
 VALUES = [f"value{number}" for number in range(100)]
 INVALID_KEY = "invalidKey"
 #: Above this many keys, we use seven letters, because five-letter keys would soon run out.
@@ -42,9 +42,9 @@ def test_pairs(scenario: Scenario, seed: int) -> list[tuple[str, str]]:
         drawn = draw_many(stream_key(seed, "keys"), first, missing * (length + 1))
         first += len(drawn)
         *letters, values = drawn.reshape(missing, length + 1).T
-        for place, numbers in enumerate(letters):
-            alphabet = VOWELS if place % 2 else CONSONANTS
-            letters[place] = alphabet[numbers * len(alphabet) >> 32]
+        for index, numbers in enumerate(letters):
+            alphabet = VOWELS if index % 2 else CONSONANTS
+            letters[index] = alphabet[numbers * len(alphabet) >> 32]
         keys = np.column_stack(letters).view(f"S{length}").ravel().tolist()
         for key, value in zip(map(bytes.decode, keys), (values * 100 >> 32).tolist(), strict=True):
             if key not in LOGGED_WORDS:
@@ -58,34 +58,34 @@ def course_timeline(scenario: Scenario, seed: int) -> list[Action]:
     They follow from the settings `CRUD_TEST`, `DROP_MSG` and `SINGLE_FAILURE`. The list is not
     sorted by tick, but the actions of any one tick are in the order in which they apply.
     """
-    later = scenario.schedule_delay
+    delay = scenario.schedule_delay
     actions: list[Action] = []
     if scenario.crud_test is not None:
         pairs = test_pairs(scenario, seed)
-        actions += [Create(INSERT_TICK + later, key, value, None) for key, value in pairs]
-        actions += _crud_test(scenario.crud_test, pairs, later)
+        actions += [Create(INSERT_TICK + delay, key, value, None) for key, value in pairs]
+        actions += _crud_test(scenario.crud_test, pairs, delay)
     offered = scenario.capabilities
     # These peers are not a key-value store. They may be just a failure detector, for example.
     if offered.workload or not offered.has_clients:
-        actions = [one for one in actions if not isinstance(one, ClientOperation)]
+        actions = [action for action in actions if not isinstance(action, ClientOperation)]
     if scenario.drop_messages:
         first, end = LOSS_TICKS
-        actions.append(Drop(first + later, scenario.drop_probability, until=end + later))
+        actions.append(Drop(first + delay, scenario.drop_probability, until=end + delay))
     if scenario.single_failure is not None:
         crash = FailRandom if scenario.single_failure else FailHalf
-        actions.append(crash(CRASH_TICK + later))
+        actions.append(crash(CRASH_TICK + delay))
     return actions
 
 
-def _crud_test(test: str, pairs: list[tuple[str, str]], later: int) -> list[Action]:
+def _crud_test(test: str, pairs: list[tuple[str, str]], delay: int) -> list[Action]:
     if test == "DELETE":
-        return _deletes(pairs, TEST_TICKS[0] + later)
+        return _deletes(pairs, TEST_TICKS[0] + delay)
     if test == "READ":
         key, value = pairs[0] if pairs else (INVALID_KEY, None)
-        return _failing_replicas(Read, key, value, None, later)
+        return _failing_replicas(Read, key, value, None, delay)
     if test == "UPDATE":
         key = pairs[min(1, len(pairs) - 1)][0] if pairs else INVALID_KEY
-        return _failing_replicas(Update, key, "newValue", "invalidValue", later)
+        return _failing_replicas(Update, key, "newValue", "invalidValue", delay)
     return []
 
 
@@ -96,23 +96,23 @@ def _deletes(pairs: list[tuple[str, str]], tick: int) -> list[Action]:
 
 
 def _failing_replicas(
-    kind: type[ClientOperation], key: str, value: str | None, invalid_value: str | None, later: int
+    kind: type[ClientOperation], key: str, value: str | None, invalid_value: str | None, delay: int
 ) -> list[Action]:
     """Return the course's READ or UPDATE test, which uses one key while its replicas crash.
 
     The operations are the course's steps 1, 2, 3.1, 3.2, 4 and 5.
     """
-    one, two, three, repaired, last = (tick + later for tick in TEST_TICKS)
+    first, second, third, repaired, last = (tick + delay for tick in TEST_TICKS)
 
     def operate(tick: int) -> Action:
         return kind(tick, key, value)
 
     return [
-        operate(one),
-        FailReplicas(two, 1, key),
-        operate(two),
-        FailReplicas(three, 2, key),
-        operate(three),
+        operate(first),
+        FailReplicas(second, 1, key),
+        operate(second),
+        FailReplicas(third, 2, key),
+        operate(third),
         operate(repaired),
         FailBystander(last, key),
         operate(last),

@@ -122,16 +122,18 @@ class IdleWords(NamedTuple):
         """Map each setting that has no effect to the reason, worded to follow "sets NAME, "."""
         offered, unread = self.offered, dict[str, str]()
         for name in filter(SETTINGS.__contains__, offered.unread):
-            own = find_constant(self.code, (name, *_CONSTANTS.get(name, ())))
-            parts = f"which {offered.name} never reads", offered.unread[name], own
+            definition = find_constant(self.code, (name, *_CONSTANTS.get(name, ())))
+            parts = f"which {offered.name} never reads", offered.unread[name], definition
             unread[name] = "; ".join(filter(None, parts))
         for name, constant in offered.constants.items():
-            if place := constant.bypass:
-                unread[name] = f"but {place} keeps the value of the class; read it as self.{name}"
+            if location := constant.bypass:
+                unread[name] = (
+                    f"but {location} keeps the value of the class; read it as self.{name}"
+                )
             elif not constant.is_read and name not in SETTINGS:
                 unread[name] = f"which {offered.name} never reads"
         aims_at_replicas = self.settings.crud_test in ("READ", "UPDATE") or any(
-            isinstance(one, FailReplicas | FailBystander) for one in self.timeline
+            isinstance(action, FailReplicas | FailBystander) for action in self.timeline
         )
         if aims_at_replicas:  # Then these settings decide which peers crash.
             for name in "REPLICAS", "VIRTUAL_NODES", "KEYS":
@@ -143,7 +145,7 @@ class IdleWords(NamedTuple):
         if not self.settings.drop_messages:
             unread["MSG_DROP_PROB"] = "which counts only with DROP_MSG: 1"
         allowed, declared = (self.settings.allow or "").split(","), offered.assumptions.declared
-        others = [one for one in allowed if one and one not in declared]
+        others = [name for name in allowed if name and name not in declared]
         if not declared:
             unread["ALLOW"] = f"but {offered.name} has no assumptions to drop"
         # `ALLOW: ALL` is stored as the list of all names, and needs no note.

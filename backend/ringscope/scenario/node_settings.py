@@ -60,9 +60,9 @@ def node_settings(
     """Describe `constants` for a settings form. `value_of` returns a constant's current value."""
     return [
         NodeSetting(
-            name, _KINDS[type(one)], word_of(value_of(name)), word_of(one), meaning, choices
+            name, _KINDS[type(default)], word_of(value_of(name)), word_of(default), meaning, choices
         )
-        for name, one, meaning, choices, *_ in constants
+        for name, default, meaning, choices, *_ in constants
     ]
 
 
@@ -71,8 +71,12 @@ def settings_with(constants: NodeConstants) -> Mapping[str, Setting]:
 
     If a constant has the name of a built-in setting, the built-in setting is used to parse it.
     """
-    own = (_setting(one, constants.words) for one in constants.values() if one.name not in SETTINGS)
-    return {**SETTINGS, **{one.name: one for one in own}} if constants else SETTINGS
+    extra = (
+        _setting(constant, constants.words)
+        for constant in constants.values()
+        if constant.name not in SETTINGS
+    )
+    return {**SETTINGS, **{setting.name: setting for setting in extra}} if constants else SETTINGS
 
 
 def settings_for(code: "NodeCode", rules: int = NEWEST_RULES) -> Mapping[str, Setting]:
@@ -87,7 +91,7 @@ def _find_node_and_rules(text: str, rules: int) -> tuple[str | None, int]:
         lines = "\n".join(_NODE_OR_RULES.findall(text.replace("\r\n", "\n").replace("\r", "\n")))
         ignored = ErrorCollector("", keep=True)
         found.update(
-            (one.key, one.value) for one in parse_entries(respell(lines, ignored), ignored)
+            (entry.key, entry.value) for entry in parse_entries(respell(lines, ignored), ignored)
         )
         rules = SETTINGS["RULES"].read(found["RULES"]) if "RULES" in found else rules
     return found.get("NODE"), rules
@@ -111,20 +115,20 @@ def settings_in(text: str, rules: int) -> Mapping[str, Setting]:
         return {**SETTINGS, **{name: Setting(name, name.lower(), str, "1", "") for name in names}}
     settings = {**settings_for(code, rules)}
     for name in names:
-        if name not in settings and (place := find_constant(code, (name,))):
-            refuse = partial(_refuse, place, name in code.constants)
+        if name not in settings and (definition := find_constant(code, (name,))):
+            refuse = partial(_refuse, definition, name in code.constants)
             settings[name] = Setting(name, name.lower(), refuse, "1", "")
     return settings
 
 
-def _refuse(place: str, is_constant: bool, _: str) -> NoReturn:
+def _refuse(definition: str, is_constant: bool, _: str) -> NoReturn:
     """Raise the error for a name that the node defines, but that a scenario cannot set."""
     if is_constant:
         raise ScenarioError(
-            f"{place}, but a scenario sets that only from RULES: {NODE_SETTINGS} on"
+            f"{definition}, but a scenario sets that only from RULES: {NODE_SETTINGS} on"
         )
     raise ScenarioError(
-        f"{place}, but a scenario sets only a number, a flag or a word in the class of a Node"
+        f"{definition}, but a scenario sets only a number, a flag or a word in the class of a Node"
     )
 
 

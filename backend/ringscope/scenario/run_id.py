@@ -66,18 +66,20 @@ def run_id(scenario: Scenario, seed: int, by_hand: Iterable[Action] = ()) -> str
     the rules version, and all actions in the order in which they apply. It does not depend on how
     the file is formatted, or on whether an action was injected or is a line of the file.
     """
-    said = {f.name: getattr(scenario, f.name) for f in fields(ScenarioSettings) if f.name != "seed"}
+    values = {
+        f.name: getattr(scenario, f.name) for f in fields(ScenarioSettings) if f.name != "seed"
+    }
     # Runs made before these settings existed keep their ids.
     for name in "store", "node", "allow":
-        if said[name] == getattr(ScenarioSettings, name):
-            del said[name]
+        if values[name] == getattr(ScenarioSettings, name):
+            del values[name]
     if scenario.rules < 10 and scenario.allow == ",".join(ASSUMPTION_NAMES):
-        said["allow"] = _ALL_OF_RULES_9
-    engine = engine_name(said.pop("rules"))
-    rules = [f"{name}={value!r}" for name, value in said.items()]
-    rules += (f"{name}={value!r}" for name, value in scenario.changed_constants.items())
+        values["allow"] = _ALL_OF_RULES_9
+    engine = engine_name(values.pop("rules"))
+    settings = [f"{name}={value!r}" for name, value in values.items()]
+    settings += (f"{name}={value!r}" for name, value in scenario.changed_constants.items())
     actions = all_actions(scenario, by_hand)
-    run = [f"engine={engine}", f"seed={seed}", *rules]
+    run = [f"engine={engine}", f"seed={seed}", *settings]
     pause = yield_hook.get()
     for action in actions:
         pause()

@@ -214,10 +214,10 @@ class Scenario(ScenarioSettings):
     @property
     def message_kinds(self) -> Sequence[str] | None:
         """The kinds of messages that can be sent, including membership ones, or None if unknown."""
-        own, gossip = self.capabilities.messages, self.capabilities.gossip
-        if own is None or self.membership == "NODE":
-            return own if own is None else [*dict.fromkeys([*own, *gossip])]
-        return [*dict.fromkeys([*own, *(one.name for one in PROTOCOLS[self.membership].kinds)])]
+        kinds, gossip = self.capabilities.messages, self.capabilities.gossip
+        if kinds is None or self.membership == "NODE":
+            return kinds if kinds is None else [*dict.fromkeys([*kinds, *gossip])]
+        return [*dict.fromkeys([*kinds, *(kind.name for kind in PROTOCOLS[self.membership].kinds)])]
 
     @property
     def workload(self) -> DeclaredWorkload | None:
@@ -289,8 +289,8 @@ class Scenario(ScenarioSettings):
             self._read(complaints)
         assumed = [note for _, note in sorted(complaints.notes.items())]
         vars(self)["notes"] = (*assumed[:_LISTED], *self.idle_words[:_LISTED])
-        if complaints.errors and (what := code_in(typed)):
-            return [ScenarioError(what).with_location(source)]
+        if complaints.errors and (message := code_in(typed)):
+            return [ScenarioError(message).with_location(source)]
         return sorted(complaints.errors, key=lambda error: error.line or MAX_FILE)
 
     def _read(self, complaints: ErrorCollector) -> None:
@@ -315,9 +315,11 @@ class Scenario(ScenarioSettings):
                 lines[key.field] = entry.line
                 with complaints.at_line(entry.line):
                     values[key.field] = key.read(entry.value)
-        said = {name: values[key.field] for name, key in settings.items() if key.field in values}
-        values = {SETTINGS[name].field: one for name, one in said.items() if name in SETTINGS}
-        if "peers" not in lines and not any("MAX_NNB" in one.keys for one in complaints.errors):
+        by_name = {name: values[key.field] for name, key in settings.items() if key.field in values}
+        values = {
+            SETTINGS[name].field: value for name, value in by_name.items() if name in SETTINGS
+        }
+        if "peers" not in lines and not any("MAX_NNB" in error.keys for error in complaints.errors):
             advice = "add a line such as MAX_NNB: 10"
             if values.get("node", "").isdecimal():
                 advice = f"NODE names a program; did you mean MAX_NNB: {values['node']}?"
@@ -343,7 +345,7 @@ class Scenario(ScenarioSettings):
             if SETTINGS[name].field not in lines:
                 vars(self)[SETTINGS[name].field] = value
         if not self._lacks_its_node:
-            self._set_constants(said, lines, complaints)
+            self._set_constants(by_name, lines, complaints)
         if self.capabilities.assumptions.declared and "starts_per_tick" not in lines:
             # Otherwise what the first peers send in `start` would be lost on the last ones.
             vars(self)["starts_per_tick"] = max(self.starts_per_tick, self.peers)
@@ -363,7 +365,7 @@ class Scenario(ScenarioSettings):
         return None
 
     def _set_constants(
-        self, said: Mapping[str, Any], lines: Mapping[str, int], complaints: ErrorCollector
+        self, values: Mapping[str, Any], lines: Mapping[str, int], complaints: ErrorCollector
     ) -> None:
         """Store the values that the text gives to the node's constants.
 
@@ -371,20 +373,20 @@ class Scenario(ScenarioSettings):
         too. A value that comes only from the class is not copied, because a node must not be able
         to set its own deadlines.
         """
-        own = self.capabilities.constants
+        constants = self.capabilities.constants
         # These names may be constants of another version of the node.
-        for name in sorted(said.keys() - own.keys() - SETTINGS.keys()):
+        for name in sorted(values.keys() - constants.keys() - SETTINGS.keys()):
             complaints.add(unknown_key(name, self.settings), lines[name.lower()])
-        if not (given := sorted(said.keys() & own.keys())):
+        if not (given := sorted(values.keys() & constants.keys())):
             return
-        vars(self)["constants"] = tuple((name, said[name]) for name in given)
+        vars(self)["constants"] = tuple((name, values[name]) for name in given)
         try:
             changed = self.changed_constants
         except ValueError as error:
             vars(self)["constants"] = ()
             complaints.add(ScenarioError(f"with these values, {error}"), _last(lines, given))
             return
-        for name in changed.keys() & own.keys() & SETTINGS.keys():
+        for name in changed.keys() & constants.keys() & SETTINGS.keys():
             # A formula in the class may give a fraction, which the setting rejects.
             with suppress(ScenarioError):
                 vars(self)[SETTINGS[name].field] = SETTINGS[name].read(word_of(changed[name]))
@@ -413,7 +415,9 @@ cached_scenario = lru_cache(maxsize=8)(Scenario)
 def find_errors(text: str, name: str) -> list[ScenarioError]:
     """Return the errors in the text of a `.conf`, up to `MAX_ERRORS`, instead of raising them."""
     scenario = object.__new__(Scenario)
-    vars(scenario).update({one.name: one.default for one in fields(Scenario)}, text=text, name=name)
+    vars(scenario).update(
+        {field.name: field.default for field in fields(Scenario)}, text=text, name=name
+    )
     return scenario._errors(f"{name}.conf")
 
 
@@ -481,10 +485,10 @@ def code_for(code: NodeCode, entries: Iterable[ConfEntry]) -> NodeCode:
     """
     if code.workload is None:
         return code
-    own, is_for_store = {*code.workload.operations} - {"read"}, False
+    own_verbs, is_for_store = {*code.workload.operations} - {"read"}, False
     for entry in entries:
         verb, first = [*entry.value.lower().partition("#")[0].split(), *[""] * 4][2:4]
-        if entry.key is None and verb in own:
+        if entry.key is None and verb in own_verbs:
             return code
         has_key = verb in ("create", "read", "update", "delete") and first not in ("", "via")
         is_for_store |= entry.key == "CRUD_TEST" or (entry.key is None and has_key)
@@ -538,8 +542,10 @@ def _check_relations(scenario: Scenario, lines: dict[str, int], complaints: Erro
     offered, value_of = scenario.capabilities, scenario.value_of
     # A node may set T_CLEANUP equal to T_FAIL, for example to show why the cleanup period is
     # needed.
-    is_its_own = "T_CLEANUP" in offered.constants and value_of("T_CLEANUP") >= value_of("T_FAIL")
-    if scenario.t_cleanup <= scenario.t_fail and not is_its_own:
+    is_node_constant = "T_CLEANUP" in offered.constants and value_of("T_CLEANUP") >= value_of(
+        "T_FAIL"
+    )
+    if scenario.t_cleanup <= scenario.t_fail and not is_node_constant:
         at_line = _last(lines, ("T_FAIL", "T_CLEANUP"))
         complaints.add(
             ScenarioError(
@@ -595,7 +601,9 @@ def _note_similar_keys(placed: Sequence[tuple[Action, int]], complaints: ErrorCo
         return re.sub(r"^key=|[\W_]", "", key.casefold()) or key
 
     operations = (action for action, _ in placed if isinstance(action, ClientOperation))
-    created = [one.key for one in operations if one.stores and not one.needs_key]
+    created = [
+        operation.key for operation in operations if operation.stores and not operation.needs_key
+    ]
     exact, similar = set(created), {letters(key): key for key in created}
     for action, line in placed:
         key = vars(action).get("key")
@@ -624,7 +632,7 @@ def _timeline(
             timed.append((*split_tick(entry.value), entry))
     cluster = scenario.validator()
     actions: list[tuple[Action, int]] = []
-    for tick, words, entry in sorted(timed, key=lambda one: one[0]):
+    for tick, words, entry in sorted(timed, key=lambda item: item[0]):
         with complaints.at_line(entry.line):
             action = parse_tokens(words, tick, cluster.peers, scenario.ticks, scenario.workload)
             validate(cluster, action, entry.line)

@@ -107,8 +107,8 @@ def setting(
     `name` defaults to the field's name in upper case. The field is not a constructor argument: only
     the parser sets it, so a scenario cannot differ from its text.
     """
-    said = {"name": name, "reader": reader, "example": example, "meaning": meaning}
-    return field(default=default, init=False, metadata=said)
+    metadata = {"name": name, "reader": reader, "example": example, "meaning": meaning}
+    return field(default=default, init=False, metadata=metadata)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -202,7 +202,7 @@ for _field in fields(ScenarioSettings):
 #: Lower-case names that a node's constant cannot use as a setting, because they are already
 #: settings or keyword arguments of the library.
 _TAKEN = {
-    *(one.field for one in SETTINGS.values()), *map(str.lower, (*SETTINGS, *OTHER_NAMES)),
+    *(entry.field for entry in SETTINGS.values()), *map(str.lower, (*SETTINGS, *OTHER_NAMES)),
     "at", "executor", "name", "resume", "scenario", "seeds", "timeline",
 }  # fmt: skip
 

@@ -64,12 +64,10 @@ def course_scenarios(code: NodeCode) -> list[Scenario]:
     `ScenarioError` if no test applies.
     """
     files = shipped()
-    played = [
-        parse_with_node(read_conf(files[name]), name, name, code) for name in COURSE_SCENARIOS
-    ]
+    tests = [parse_with_node(read_conf(files[name]), name, name, code) for name in COURSE_SCENARIOS]
     is_store = _is_store(code)
-    is_mp1 = code.keeps_members and (played[0].capabilities.is_graded_as_both or not is_store)
-    fitting = [one for one in played if (is_store if one.single_failure is None else is_mp1)]
+    is_mp1 = code.keeps_members and (tests[0].capabilities.is_graded_as_both or not is_store)
+    fitting = [test for test in tests if (is_store if test.single_failure is None else is_mp1)]
     if not fitting:
         raise ScenarioError(
             f"the course's rules have nothing to grade in {code.name}; set self.members for MP1, "
@@ -93,7 +91,9 @@ def limit_scale(code: NodeCode, scenario: Scenario) -> int:
     """
     if not (code.has_limits and scenario.rules >= RUN_LIMITS and can_be_graded(scenario)):
         return 0
-    peers = max([scenario.peers, *(one.peer for one in scenario.timeline if isinstance(one, Join))])
+    peers = max(
+        [scenario.peers, *(action.peer for action in scenario.timeline if isinstance(action, Join))]
+    )
     return scale_of(peers, len(scenario.timeline) + scenario.keys * bool(scenario.crud_test))
 
 
@@ -130,9 +130,9 @@ def _default_text(code: NodeCode) -> str:
     if workload := code.workload:
         key = USUAL_KEY
         draws = Draws(workload, 1)
-        asked = [draws.draw(tick, None) for tick in (40, 50, 60, 70, 80, 105, 120)]
-        asked.append(workload.final_read(180, key, None) or draws.draw(180, None))
-        lines = [f"{one.tick} {one.text}" for one in asked]
+        requests = [draws.draw(tick, None) for tick in (40, 50, 60, 70, 80, 105, 120)]
+        requests.append(workload.final_read(180, key, None) or draws.draw(180, None))
+        lines = [f"{action.tick} {action.text}" for action in requests]
     peers = code.assumptions.nearest_size(10)
     if victim := choose_crash(code.assumptions, peers):
         is_any_replica = code.uses_ring and not code.assumptions.reliable

@@ -17,10 +17,10 @@ _POWER_CUT = "{line} was a power cut, which closes no connection; KILL ends only
 def program_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabilities:
     """Return the capabilities of a `Program` subclass, derived from those of a Python node."""
     offered, program = python_capabilities(code, membership, rules), cast("ProgramCode", code)
-    unjudged = [*(() if program.judges_lists else _OF_LISTS), "convergence"]
-    unjudged += ["progress"] if program.pace.settled is None else []
-    implied = [one for one in offered.properties or () if one not in unjudged]
-    cures = {"completeness": program.unjudged} if program.unjudged else {}
+    unchecked = [*(() if program.judges_lists else _OF_LISTS), "convergence"]
+    unchecked += ["progress"] if program.pace.settled is None else []
+    implied = [name for name in offered.properties or () if name not in unchecked]
+    fixes = {"completeness": program.unjudged} if program.unjudged else {}
     # `KEEP` always has an effect, because it keeps the program's files.
     unread = {word: text for word, text in offered.unread.items() if word != "KEEP"}
     if unread.get("T_CLEANUP"):
@@ -37,9 +37,9 @@ def program_capabilities(code: "NodeCode", membership: str, rules: int) -> Capab
     return offered._replace(
         kind="program",
         words=words,
-        properties=[*implied, *cures] if code.cls.properties is None else offered.properties,
+        properties=[*implied, *fixes] if code.cls.properties is None else offered.properties,
         detects_within=program.detects_within,
-        flawed_claims={**offered.flawed_claims, **cures},
+        flawed_claims={**offered.flawed_claims, **fixes},
         has_message_sizes=rules >= FAITHFUL_SYSTEM,
         messages=None,
         default_settings=program.defaults,

@@ -99,8 +99,9 @@ def settable_constants(code: "NodeCode", membership: str, rules: int) -> NodeCon
         return NodeConstants()
     shared = (*_OF_STORE, *(_OF_MEMBERSHIP if membership == "NODE" else ()))
     return code.constants.only(
-        lambda one: (
-            is_free_name(one.name) or (one.name in shared and type(one.default) in (int, float))
+        lambda constant: (
+            is_free_name(constant.name)
+            or (constant.name in shared and type(constant.default) in (int, float))
         )
     )
 
@@ -145,7 +146,7 @@ def _may_read_clock(code: "NodeCode") -> bool:
     from ringscope.nodes.loading.code import NodeCode
     from ringscope.nodes.loading.loop_guard import nested_code
 
-    parts = (part for one in code.functions for part in nested_code(one.__code__))
+    parts = (part for function in code.functions for part in nested_code(function.__code__))
     is_named = any("now" in (*part.co_names, *part.co_consts) for part in parts)
     return is_named or code.language != NodeCode.language
 
@@ -176,8 +177,8 @@ def _node_properties(code: "NodeCode", features: "FeatureUse") -> Sequence[str]:
     """Return the properties that the node lists, or else those that its features imply."""
     if (named := code.cls.properties) is not None:
         return [named] if isinstance(named, str) else named
-    is_judged = code.workload or {"create", "read"} <= {*code.operations}
-    of_store = ["consistency"] if is_judged else []
+    can_check_consistency = code.workload or {"create", "read"} <= {*code.operations}
+    of_store = ["consistency"] if can_check_consistency else []
     # A consistent store need not converge: its copies may differ forever if its reads allow for
     # that.
     if code.operations:

@@ -43,6 +43,6 @@ STORE_CAPABILITIES = Capabilities(
     can_be_copied=True,
     messages=(  # A query has the kind of its operation.
         *get_args(OperationKind),
-        *(one.kind for one in get_args(StoreMessage) if isinstance(one.kind, str)),
+        *(message.kind for message in get_args(StoreMessage) if isinstance(message.kind, str)),
     ),
 )
