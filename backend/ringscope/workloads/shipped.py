@@ -1,6 +1,7 @@
 """The built-in workloads. All except `Store` have the same name and meaning as in Maelstrom.
 
-The docstrings of the classes and of their operations are texts for users.
+The docstrings of the classes and of their operations are shown to users. Do not edit the methods,
+not even their docstrings: they are part of the run id of a notebook's node that uses these classes.
 """
 
 from random import Random

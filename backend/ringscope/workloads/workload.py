@@ -40,32 +40,31 @@ class Workload:
     has_keys: ClassVar[bool] = False
     reads: ClassVar[Sequence[str]] = ("read",)
 
+    # Do not edit these methods, not even their docstrings. The run id of a node class from a
+    # notebook covers the code of its workload, including inherited methods.
+
     def start(self) -> None:
-        """Override this to set the attributes that make up the model's initial state."""
+        """Set the attributes that are the state before the first operation."""
 
     def refuse(self) -> NoReturn:
-        """Reject the current operation without changing the state. The node must also refuse it."""
+        """End this operation without any change; the node has to call `refuse`, too."""
         raise RefusedError("only an operation of a linearizable workload can refuse")
 
     def draw(self, random: Random, number: int) -> Sequence[str | int] | str | None:
-        """Override this to return a random operation for the failure search.
+        """Return an operation for the failure search, as in `return "add", random.randint(1, 5)`.
 
-        An example is `return "add", random.randint(1, 5)`. `number` counts the operations from 1.
-        By default all operations are equally likely, and each argument is `number` or a word of its
-        `Literal`. This method runs on a separate instance for each key and run, so it may set
-        attributes without affecting the model.
+        `number` counts from 1.  By default all operations are equally likely, and each argument is
+        `number`, or any word of its `Literal`.  Attributes that it sets last for one key in one
+        run, and the model never sees them.
         """
         return None
 
     def judge(self, operation: "Operation") -> "str | tuple[str, Operation] | None":
-        """Override this to check answers by your own rule instead of linearizability.
+        """Override it to check something other than linearizability; return what is wrong, or None.
 
-        It is called for each answered or refused operation in order, and may keep state in
-        attributes. The methods of the operations are then not called.
-
-        Returns:
-            None if the answer is right, and otherwise a sentence that says what is wrong. Return
-            `sentence, other` to also show an operation that this one contradicts.
+        It gets each operation that is answered or refused, in order, and may keep attributes.  The
+        methods of the operations are then not called.  With `return sentence, other`, an
+        explanation also shows the operation that this one contradicts.
         """
         raise NotImplementedError
 
@@ -113,8 +112,7 @@ class Operation:
     ended: int | None = None
     outcome: Outcome | None = None
     text: str = "null"
-    # This is not a dataclass field, because it contains this operation and `asdict` would never
-    # end.
+    # Not a dataclass field, because it contains this operation and `asdict` would never end.
     history = cast("Sequence[Operation]", ())
 
     @property
