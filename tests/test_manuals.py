@@ -121,6 +121,8 @@ def test_the_architecture_names_packages_in_order_and_modules_that_exist() -> No
     for module in [*modules, *re.findall(f"`((?:{'|'.join(packages)})/[a-z_/]+)`", text)]:
         path = ROOT / "backend/ringscope" / module
         assert path.with_suffix(".py").exists() or (path / "__init__.py").exists(), module
+    for file in re.findall(r"`(frontend/[\w./]+)`", text):
+        assert (ROOT / file).exists(), file
 
 
 @pytest.mark.parametrize("page", PAGES, ids=str)
