@@ -142,7 +142,7 @@ class ActiveFaults:
             due = [peer for tick, peer in self._restarts if tick <= now]
             self._restarts = [(tick, peer) for tick, peer in self._restarts if tick > now]
             for peer in due:
-                self._cluster.start_or_join(peer)  # does nothing if it is running already
+                self._cluster.start_or_join(peer)  # This does nothing if the peer is running.
         if self._acts_each_tick:
             for fault, key, _, _ in self._faults:
                 fault.on_tick(self._cluster, key)
