@@ -1,6 +1,9 @@
 """Two runs differ only in what a reader would call a difference."""
 
+import pytest
+
 import ringscope as rs
+from ringscope.history.comparison import compare
 
 RUN = "MAX_NNB: 6\nTICKS: 120\n"
 
@@ -10,3 +13,11 @@ def test_a_mark_with_the_same_sentence_is_no_difference_if_its_operation_has_ano
     one = rs.run(RUN + lines)
     found = one.compare(one.branch(30, "READ tea VIA 3"))
     assert (found.marks_a, [mark.tick for mark in found.marks_b]) == ([], [30])
+
+
+@pytest.mark.slow
+def test_a_read_that_is_still_running_at_the_last_common_tick_is_no_difference():
+    lines = "AT 20 CREATE tea hot VIA 1\nAT 40 READ tea VIA 2\n"
+    short, long = (rs.run(f"MAX_NNB: 6\nTICKS: {ticks}\n{lines}") for ticks in (41, 60))
+    runs = short._compared(41), long._compared(60)
+    assert compare(*runs, until=41, differ_at=None).operations == []

@@ -242,8 +242,11 @@ def _by_name(operations: Iterable[OperationView], until: int) -> dict[Name, Oper
 
 def _as_of(operation: OperationView, until: int) -> OperationView:
     """Return an operation as it was known after `until` ticks."""
-    if operation.ended is None or operation.ended < until:
+    if operation.ended is not None and operation.ended < until:
         return operation
+    # The value of a read, or of a workload's operation, is its answer, which is not known yet.
+    if operation.request or not operation.writes:
+        operation = replace(operation, value=None)
     answers = [answer for answer in operation.answers if answer.tick < until]
     replies = operation.replies and tuple(hop for hop in operation.replies if hop.tick < until)
     return replace(operation, answers=answers, replies=replies, ended=None, outcome=None)
