@@ -125,6 +125,14 @@ def test_an_invariant_that_keeps_a_history_is_at_stake():
     assert verdicts("", claiming(invariant=invariant), ticks=45)["invariant"].status == "holds"
 
 
+def test_an_invariant_may_keep_its_history_in_a_keyword_only_default():
+    def invariant(nodes, *, history=[]):  # noqa: B006
+        history.append(nodes[0].still)
+        return not any(history)
+
+    assert verdicts("", claiming(invariant=invariant), ticks=45)["invariant"].status == "holds"
+
+
 def test_an_invariant_may_close_over_a_variable_that_has_no_value_yet():
     node = claiming(invariant=lambda nodes: nodes[0].moving < 2 or later)
     assert verdicts("", node, ticks=45)["invariant"].status == "holds"

@@ -326,6 +326,7 @@ def _external_state(function: Any) -> list[object] | None:
     values += closure_values(function)
     values += [vars(cls).get(name) for cls in values if isinstance(cls, type) for name in all_names]
     values += function.__defaults__ or ()
+    values += (function.__kwdefaults__ or {}).values()
     containers = [value for value in values if isinstance(value, list | dict | set | deque)]
     try:
         return [identity_of(container) for container in containers]
