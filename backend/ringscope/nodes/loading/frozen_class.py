@@ -11,7 +11,7 @@ from dataclasses import replace
 from dis import get_instructions
 from functools import lru_cache
 from types import CodeType, FunctionType, ModuleType
-from typing import Any
+from typing import Any, cast
 
 from ringscope.nodes.inspection.own_code import is_own
 from ringscope.nodes.layout import RingLayout
@@ -51,7 +51,9 @@ class _Freezer:
         if isinstance(value, staticmethod | classmethod):
             return type(value)(self.copy(name, value.__func__))
         if isinstance(value, property):
-            return property(self.copy(name, value.fget), self.copy(name, value.fset))
+            if value.fdel:  # The ids of stored runs do not cover deleters, as with closures.
+                self.enclosed.append(cast(FunctionType, value.fdel))
+            return property(self.copy(name, value.fget), self.copy(name, value.fset), value.fdel)
         if type(value) is RingLayout:
             return self._layout(value)
         if isinstance(value, FunctionType):
