@@ -294,6 +294,19 @@ def test_only_a_few_large_runs_are_in_memory(open_runs: Open) -> None:
     runs.close()
 
 
+@pytest.mark.slow
+@pytest.mark.usefixtures("small_is_large")
+def test_a_large_run_that_is_unloaded_for_another_is_reported_as_paused(open_runs: Open) -> None:
+    runs = open_runs(large=1)
+    first = start(runs, "first", SMALL, paused=False)
+    assert runs.info(first.id).state == "running"
+    start(runs, "second", SMALL, paused=True)
+    info = runs.info(first.id)
+    assert info.state == "paused"
+    assert "too many large runs" in str(info.error)
+    runs.close()
+
+
 def test_reading_the_info_of_a_run_does_not_restore_it(open_runs: Open) -> None:
     session = start(open_runs(), "small", SMALL, paused=True)
     session.step(20)

@@ -151,4 +151,5 @@ class SessionPool:
                 "busy",
             )
         for old in sorted(unneeded, key=lambda other: other.advancing)[: max(0, excess)]:
+            old.pause("It had no viewers and was paused, because too many large runs were open.")
             self._unload(old)
