@@ -93,3 +93,13 @@ def test_a_server_without_hard_limits_is_for_this_machine_only(others, monkeypat
 
 def test_the_memory_of_the_machine_is_known():
     assert 1e8 < limits.physical_memory() < 1e14
+
+
+@pytest.mark.posix("a limit on open files")
+@pytest.mark.parametrize(("hard_limit", "allowed"), [(4096, 10), (16, 8)])
+def test_raising_the_file_limit_allows_no_more_connections_than_wanted(
+    hard_limit, allowed, monkeypatch
+):
+    monkeypatch.setattr("resource.getrlimit", lambda _: (16, hard_limit))
+    monkeypatch.setattr("resource.setrlimit", lambda *_: None)
+    assert limits.allowed_connections(10, other_files=200) == allowed

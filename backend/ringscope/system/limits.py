@@ -99,7 +99,7 @@ def allowed_connections(wanted: int, other_files: int) -> int:
             resource.setrlimit(resource.RLIMIT_NOFILE, (files, hard))
         except (ValueError, OSError):  # macOS has a maximum that it does not report as `hard`.
             files = soft
-        return max(files // 2, files - other_files)
+        return min(wanted, max(files // 2, files - other_files))
     return wanted
 
 
