@@ -2,7 +2,7 @@
 
 import pytest
 
-from ringscope.faults.palette import FaultForm, palette
+from ringscope.faults.palette import FaultForm, palette, timeline_words
 from ringscope.faults.registry import all_faults, parse_action
 from ringscope.scenario import load_scenario, shipped
 
@@ -53,3 +53,9 @@ def test_names_and_titles_are_unique_and_every_verb_of_a_fault_is_there() -> Non
         == len(FAULTS)
     )
     assert {fault.words for fault in FAULTS} == {fault.verb() for fault in all_faults()}
+
+
+def test_the_hint_for_the_keyword_every_fits_its_example() -> None:
+    [hint] = [word for word in timeline_words() if word.word == "EVERY"]
+    assert hint.example.startswith("SLOW")
+    assert "turns of a slow peer" in hint.meaning

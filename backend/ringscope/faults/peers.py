@@ -256,7 +256,7 @@ class Slow(SpeedFault):
     speed it is suspected again and again, and never removed.
     """
 
-    every: Annotated[TicksFromTwo, "Ticks between two crashes."]
+    every: Annotated[TicksFromTwo, "Ticks between two turns of a slow peer, or two crashes."]
     until: Until = None
 
     title, demo, does = "Slow peer", "slow-peer", "slows"
