@@ -65,6 +65,7 @@ MOVED = {
     "ringscope.nodes.outline": "ringscope.nodes.loading.outline",
     "ringscope.nodes.outside": "ringscope.nodes.inspection.outside",
     "ringscope.nodes.own_code": "ringscope.nodes.inspection.own_code",
+    "ringscope.kernel.folders": "ringscope.system.files",
     "ringscope.nodes.places": "ringscope.nodes.inspection.places",
     "ringscope.nodes.shared": "ringscope.nodes.inspection.shared",
     "ringscope.nodes.sources": "ringscope.nodes.loading.sources",

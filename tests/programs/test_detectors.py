@@ -85,8 +85,9 @@ def test_a_detector_that_was_never_judged_passes_nowhere(detector, tmp_path, pro
         assert "keeps_members = False" in text
 
 
-def test_a_program_may_say_that_it_is_no_detector(detector):
-    file = detector(BEATING, "999 999", "keeps_members = False")
+@pytest.mark.parametrize("value", [False, None])
+def test_a_program_may_say_that_it_is_no_detector(detector, value):
+    file = detector(BEATING, "999 999", f"keeps_members = {value}")
     assert (rs.run(file).verdict.outcome, [*rs.hunt(file, schedules=1)]) == ("passed", [])
 
 

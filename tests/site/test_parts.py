@@ -1,5 +1,7 @@
 """The parts of the static site that need no browser."""
 
+import subprocess
+import sys
 from contextlib import closing, suppress
 from pathlib import Path
 
@@ -25,6 +27,21 @@ def test_hashes_are_those_of_the_package(data: bytes, length: int, seed: int) ->
     key = data[:length]
     assert stand_in.hash(key, seed, signed=False) == mmh3.hash(key, seed, signed=False)
     assert stand_in.hash64(key, seed, signed=False) == mmh3.hash64(key, seed, signed=False)
+
+
+#: Imports the site's engine as a browser does, but with dummies for the bridge to JavaScript.
+LOAD_ENGINE = """
+import sys
+from unittest.mock import MagicMock
+sys.modules |= dict.fromkeys(["bridge", "pyodide", "pyodide.ffi"], MagicMock())
+from ringscope.site.browser.start import load_engine
+load_engine()
+"""
+
+
+@pytest.mark.slow
+def test_the_engine_can_be_imported_without_the_kernel_package() -> None:
+    subprocess.run([sys.executable, "-c", LOAD_ENGINE], check=True)
 
 
 def halve(row):

@@ -19,7 +19,7 @@ from tests.test_package import wheel  # noqa: F401
 
 import ringscope as rs
 from ringscope.benchmarks.browser import browsing
-from ringscope.kernel.folders import cache_folders
+from ringscope.system.files import cache_folders
 from ringscope.testcases import shipped_nodes
 
 from .wine import PATIENCE, ROOT, VERSION, output_of, require_wine, windows_path, wine_with

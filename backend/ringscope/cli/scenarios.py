@@ -136,8 +136,8 @@ def load(
         for sentence in NotedText(scenario.text, scenario.notes).sentences(scenario.name):
             click.echo(sentence, err=True)
         if scenario.code is not None:
-            from ringscope.kernel.folders import cache_folders
             from ringscope.simulation.determinism import check_determinism
+            from ringscope.system.files import cache_folders
 
             notes = (folder / "deterministic" for folder in cache_folders(shared=True))
             check_determinism(scenario, next(notes, None))

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from ringscope.kernel import Kernel, extension
 from ringscope.kernel.digest import hashed
-from ringscope.kernel.folders import cache_folders, is_writable
+from ringscope.system.files import cache_folders, is_writable
 
 #: The number of builds that are cached for other checkouts and branches. Each takes about 1 MB.
 _KEPT = 8

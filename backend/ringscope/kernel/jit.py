@@ -14,7 +14,7 @@ from numba.core.sigutils import normalize_signature
 
 from ringscope.kernel import compiler, progress
 from ringscope.kernel.digest import KernelDigest, digest_of, hashed, name_of
-from ringscope.kernel.folders import cache_folders, is_writable
+from ringscope.system.files import cache_folders, is_writable
 
 
 def cached(function: Callable[..., Any], digest: KernelDigest) -> Any:

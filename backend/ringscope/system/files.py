@@ -1,9 +1,10 @@
-"""Portable helpers to replace files, lock folders, explain OS errors and find the cache folder."""
+"""Portable helpers to replace files, lock folders, explain OS errors and find cache folders."""
 
 import errno
 import os
 import sys
 import time
+from contextlib import suppress
 from pathlib import Path
 
 from ringscope.system import IS_BROWSER, IS_WINDOWS
@@ -96,3 +97,22 @@ def user_cache() -> Path:
         if (folder := Path(os.environ.get(variable, ""))).is_absolute():
             return folder
     return Path.home() / ".cache"
+
+
+def cache_folders(shared: bool = False) -> list[Path]:
+    """Return the folders for caching compiled kernels, in order of preference.
+
+    If `shared` is true, leave out the folder inside this installation. If `NUMBA_CACHE_DIR` is set,
+    only a folder below it is returned.
+    """
+    if chosen := os.environ.get("NUMBA_CACHE_DIR"):
+        return [Path(chosen).absolute() / "ringscope"]
+    folders = [] if shared else [Path(__file__).parents[1] / "__pycache__" / "kernels"]
+    with suppress(RuntimeError):  # The user may have no home directory.
+        folders.append(user_cache() / "ringscope")
+    return folders
+
+
+def is_writable(folder: Path) -> bool:
+    """Return whether files can be created in `folder`, after creating it if necessary."""
+    return can_create_in(next(filter(os.path.exists, (folder, *folder.parents)), folder))

@@ -11,8 +11,8 @@ from functools import cache
 from hashlib import sha256
 from pathlib import Path
 
-from ringscope.kernel.folders import cache_folders, is_writable
 from ringscope.nodes.scratch import spare_root
+from ringscope.system.files import cache_folders, is_writable
 
 CACHE_VARIABLE = "RINGSCOPE_CPP_CACHE"
 #: A precompiled header takes up to 60 MB of these bytes, and a program 1 MB.

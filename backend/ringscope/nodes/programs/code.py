@@ -25,6 +25,7 @@ from ringscope.nodes.programs.machine import GUEST, check_system
 from ringscope.nodes.programs.settings import MAX_PEERS, settings_of
 from ringscope.nodes.programs.trial import SHORT_TICK, Pace, measure
 from ringscope.phrasing import seconds_of
+from ringscope.system.files import cache_folders
 from ringscope.user_classes import own_members
 from ringscope.workloads.declared import DeclaredWorkload
 from ringscope.workloads.draws import Draws
@@ -87,7 +88,7 @@ class ProgramCode(NodeCode):
         guesses = declared.get(
             "keeps_members", has_bounds or not (self.operations or "view" in declared)
         )
-        self.pace = pace = self._measured(settings.member_list or "*" * guesses)
+        self.pace = pace = self._measured(settings.member_list or ("*" if guesses else ""))
         self.mistake = self.mistake or pace.refusal or None
         has_lists, uses_disk = bool(pace.member_list), bool(declared.get("uses_disk"))
         self.features = self.assumed_features = FeatureUse(
@@ -276,8 +277,6 @@ _PACES: dict[str, Pace] = {}
 
 
 def _pace_folders() -> list[Path]:
-    from ringscope.kernel.folders import cache_folders  # The static site lacks this module.
-
     return [folder / "paces" for folder in cache_folders(shared=True)[:1]]
 
 
