@@ -1,9 +1,14 @@
-"""Grades the logs and programs of students.
+"""Grade students' logs and programs, and advise them on what to fix next.
 
-`cli` and `server` import only from this module, and no other package imports the grader.
-Logs: `find_log_class` or `uploaded_log_class`, then `grade_log_set`, or `logged_run` and `Replay`.
-Programs: `find_class`, then `Batch`, then `GradeBook`.  Final grades of both: `MarkSheet`.
-A student's own code, played live: `standing_of`.  The official runs of C++: `confirm_standing`.
+Other packages use the grader only through this module, and only `cli` and `server` do so. Begin
+reading with the function for your task:
+
+- To grade logs, call `find_log_class` or `uploaded_log_class`, and then `grade_log_set`.
+- To show a log in the dashboard, call `logged_run` and pass the result to `Replay`.
+- To grade programs, call `find_class`, run a `Batch`, and write the grades with `GradeBook`.
+- To compute the final grades of logs or programs, use `MarkSheet`.
+- To get the current grade of a student's own code, call `standing_of`. For C++, `confirm_standing`
+  then confirms that grade with the course's own driver.
 """
 
 from typing import TYPE_CHECKING
@@ -194,10 +199,11 @@ __all__ = [
     "write_platform_table",
 ]
 
-#: Their names in release 0.8.
+#: Aliases for programs that were written for release 0.8.
 CannotGradeError, LogFile = IntakeError, UserFile
 
-#: Each run of a student's code asks where it stands, and only staff grade a class.
+#: The submodules that are imported, in this order, until one has the requested name. `standing` is
+#: first because every run of a student's code needs it. Only staff need the later ones.
 _MODULES = (
     "standing", "at_once", "confirming.grading",
     "causes.summary", "logs.grade", "logs.log_sets", "logs.logged_run",

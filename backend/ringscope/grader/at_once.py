@@ -1,6 +1,6 @@
-"""Grades the scenarios of a student's C++ on several cores.
+"""Grade the scenarios of a student's C++ solution in parallel.
 
-Threads suffice, since the peers of each run compute in a process of their own.
+Threads are sufficient, because the C++ peers of each run execute in a separate process.
 """
 
 import os
@@ -13,12 +13,16 @@ from ringscope.course.report import Report
 from ringscope.scenario import Scenario
 from ringscope.simulation.play import deferred_gc
 
-#: As many as an assignment has scenarios; more threads than cores would only hinder each other.
+#: The number of threads. An assignment has at most four scenarios, and more threads than cores
+#: would only slow each other down.
 _THREADS = min(4, os.cpu_count() or 1)
 
 
 def grade_at_once(scenarios: Sequence[Scenario], seed: int) -> Report:
-    """Return what `grade_seed` does; only for scenarios whose peers are remote."""
+    """Run the scenarios in parallel threads with `seed`, and return one report for all of them.
+
+    The result equals that of `grade_seed`. Use this only for peers that run in another process.
+    """
     is_given_up = Event()
 
     def check() -> None:
@@ -28,5 +32,5 @@ def grade_at_once(scenarios: Sequence[Scenario], seed: int) -> Report:
     with deferred_gc(), ThreadPoolExecutor(_THREADS) as threads:
         try:
             return grade_seed(scenarios, seed, threads.map, check)
-        finally:  # after an error or Ctrl-C, nobody waits for the other runs
+        finally:  # Cancel the remaining runs after an error or Ctrl-C.
             is_given_up.set()

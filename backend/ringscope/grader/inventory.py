@@ -1,4 +1,4 @@
-"""What became of the files and the people of a class, beside the rows of its grades."""
+"""Track the files and students of a class that could not be matched with a grade."""
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
@@ -8,18 +8,21 @@ from msgspec.structs import replace
 from ringscope.intake import FileTree, Roster, Student, call_roll, parent_of, upwards
 from ringscope.phrasing import blank_unprintable, join_words, verb
 
-#: Files that Windows puts into any folder.
+#: Files that Windows may create in any folder. They are ignored.
 _OF_THE_SYSTEM = ("thumbs.db", "desktop.ini")
 
 
 class Inventory(msgspec.Struct, frozen=True):
-    """The account of a class.
+    """What was found while reading the submissions of a class, apart from the submissions.
 
-    platforms: those whose downloads it was taken for; none: folders name the students.
-    unassigned: files that belong to no row; a folder stands for all in it.
-    missing: students of the roster who handed in nothing.
-    unknown: those who handed in, and are not on the roster.
-    left: those of them whom the platform's id shows to be nobody on it; they are not `unknown`.
+    Attributes:
+        platforms: The learning platforms, such as Canvas, whose downloads were recognised. If this
+            is empty, the students are named after their folders.
+        unassigned: The files that belong to no student. A folder stands for all files in it.
+        missing: The students on the roster who submitted nothing.
+        unknown: The students who submitted work but could not be matched with the roster.
+        left: The students who submitted work and whose platform id proves that they are not on the
+            roster. They are not listed in `unknown`.
     """
 
     platforms: Sequence[str] = ()
@@ -30,19 +33,27 @@ class Inventory(msgspec.Struct, frozen=True):
 
     @classmethod
     def of(cls, tree: FileTree, rows: Collection[str]) -> "Inventory":
-        """Return the inventory of a tree in which the paths `rows` have a row."""
+        """Return the inventory of `tree`, where `rows` are the paths that belong to students.
+
+        All files outside of these paths are listed as unassigned.
+        """
         platforms = [*dict.fromkeys(tree.downloads.values())]
         return cls(platforms, [*map(blank_unprintable, _outside(tree, {*rows}))])
 
     def plus(self, other: "Inventory") -> "Inventory":
-        """Return the inventory of two parts of a class."""
+        """Return a new inventory with the platforms and unassigned files of both inventories."""
         platforms = [*dict.fromkeys((*self.platforms, *other.platforms))]
         return Inventory(platforms, [*self.unassigned, *other.unassigned])
 
     def with_roster(
         self, roster: Roster | None, students: Iterable[Student]
     ) -> tuple["Inventory", dict[Student, Student]]:
-        """Return it with the missing and the unknown, and the students as the roster has them."""
+        """Compare the students who submitted work with the roster, if there is one.
+
+        Returns:
+            A copy of the inventory with `missing`, `unknown` and `left` filled in, and a mapping
+            from each student to the same student with the details from the roster.
+        """
         if roster is None:
             return self, {one: one for one in students}
         known, missing, unknown, left = call_roll(roster, students)
@@ -50,17 +61,17 @@ class Inventory(msgspec.Struct, frozen=True):
         return replace(self, missing=missing, unknown=unknown, left=left), known
 
     def without(self, settled: Collection[str]) -> "Inventory":
-        """Return it without the people about whom staff have decided."""
+        """Return a copy whose `unknown` list omits the students that staff have dealt with."""
         return replace(self, unknown=[one for one in self.unknown if one not in settled])
 
     @property
     def is_notable(self) -> bool:
-        """Whether there is more to say than that folders name the students."""
+        """Whether the inventory is worth reporting, because at least one field is not empty."""
         return any(msgspec.structs.astuple(self))
 
     @property
     def remarks(self) -> list[str]:
-        """What was assumed, and who is missing, in sentences."""
+        """Sentences for staff on how students were identified, and who is missing or has left."""
         remarks = ["Folders and files name the students; no platform's download was recognised."]
         if self.platforms:
             remarks = [f"This was read as a download from {join_words(self.platforms)}."]
@@ -72,7 +83,7 @@ class Inventory(msgspec.Struct, frozen=True):
 
     @property
     def problems(self) -> list[str]:
-        """What staff have to settle before the grades are complete, in sentences."""
+        """Sentences about unassigned files and unknown students, which staff must resolve."""
         problems = []
         if count := len(self.unassigned):
             problems.append(
@@ -88,7 +99,10 @@ class Inventory(msgspec.Struct, frozen=True):
 
 
 def _outside(tree: FileTree, rows: set[str]) -> Iterator[str]:
-    """Yield the files and closed archives outside of `rows`, or the folders that have only such."""
+    """Yield the files and unopened archives that are not inside any of the paths in `rows`.
+
+    If a folder contains none of `rows`, the folder is yielded instead of its files.
+    """
     above_rows = {"", *(above for row in rows for above in upwards(parent_of(row)))}
     found = set()
     for path in (*tree.files, *tree.problems):

@@ -1,4 +1,4 @@
-"""The full marks of each assignment, which follow from its tests and never from a submission."""
+"""Compute the maximum points of each assignment from its tests, independent of any submission."""
 
 from collections.abc import Mapping
 from functools import cache
@@ -18,12 +18,13 @@ if TYPE_CHECKING:
 def compute_maxima(
     edition: EditionName = EDITION_OF_LOGS, tests: "OwnTests | None" = None, is_strict: bool = False
 ) -> Mapping[Assignment, int]:
-    """Return the full marks by assignment, which are 0 if the course has no test for it.
+    """Return the maximum points of each assignment, or 0 for an assignment without tests.
 
     Args:
-        edition: That of the course's scripts; an older MP1 has 80 or 100 points.
-        tests: The course's own tests.
-        is_strict: Whether only the strict rubric is graded.
+        edition: The edition of the course's grading scripts. In older ones, MP1 has 80 or 100
+            points.
+        tests: Custom tests that the course staff have defined, if any.
+        is_strict: Whether to count the points of the strict rubric instead of the official one.
     """
 
     def compute_worth(test: str) -> int:

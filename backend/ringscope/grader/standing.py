@@ -1,4 +1,12 @@
-"""Where a student's code stands: its points in the course's scenarios, and what to mend next."""
+"""Compute the current grade of a student's code, and choose one defect to fix next.
+
+The result is called a `Standing`. Begin reading at `standing_of`, which has three steps:
+
+1. Run the code in each of the course's scenarios, and grade the logs.
+2. Repeat the first run that raised an error or lost points, this time recording the details that
+   are needed to find the cause.
+3. For C++, add the errors and warnings from a build with the student's Makefile.
+"""
 
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -34,13 +42,16 @@ if TYPE_CHECKING:
     from ringscope.nodes.cpp.compiler_errors import Diagnostic
     from ringscope.nodes.cpp.review import Review
 
-#: More warnings than these would bury the advice.
+#: The maximum number of warnings shown. More would distract from the advice.
 _WARNINGS = 3
 _MP1 = "MP1Node."
 
 
 class ScenarioPoints(msgspec.Struct, frozen=True):
-    """The points in one scenario; `text` plays it with the student's code."""
+    """The points that a student's code earned in one scenario.
+
+    `text` is the text of the scenario, with which the run can be repeated on the same code.
+    """
 
     name: str
     points: int
@@ -49,12 +60,18 @@ class ScenarioPoints(msgspec.Struct, frozen=True):
 
 
 class Standing(msgspec.Struct, frozen=True):
-    """The points of a node or a folder of C++, called `source`, with one `seed`.
+    """The current grade of a student's Python node or C++ folder, with advice on what to fix.
 
-    next: the one thing to mend next; None: there is nothing.
-    scenario: the name of the one that shows it; "": none does, as for an error of `make`.
-    warnings: of the compiler or a memory checker about the student's lines; they come first.
-    confirmation: what the course's own driver says of C++; None: it is a node in Python.
+    Attributes:
+        source: The name of the student's code, for messages.
+        seed: The seed of all runs.
+        next: The defect to fix next, or None if there is nothing to fix.
+        scenario: The name of the scenario that shows this defect. It is empty if there is none, as
+            for a build error.
+        warnings: Warnings of the compiler or a memory checker about the student's code. They are
+            shown before the advice.
+        confirmation: The result of running C++ with the course's own driver. It is None for a
+            Python node.
     """
 
     source: str
@@ -67,7 +84,7 @@ class Standing(msgspec.Struct, frozen=True):
 
     @property
     def heading(self) -> str:
-        """The points, in a line."""
+        """A one-line summary of the total points and the points in each scenario."""
         points, most = (
             sum(getattr(s, field) for s in self.scenarios) for field in ("points", "max")
         )
@@ -105,7 +122,11 @@ class Standing(msgspec.Struct, frozen=True):
 
 
 def is_for_the_course(code: NodeCode) -> bool:
-    """Return whether its points are worth telling unasked; a node with claims has other aims."""
+    """Return whether the code looks like a solution of the course, so that its grade is shown.
+
+    At least one of the course's scenarios must apply to it. A node that declares its own invariants
+    or liveness conditions is assumed to have another purpose.
+    """
     try:
         course_scenarios(code)
     except ScenarioError:
@@ -114,21 +135,28 @@ def is_for_the_course(code: NodeCode) -> bool:
 
 
 def standing_of(code: NodeCode, membership: str | None = None, remembers: bool = False) -> Standing:
-    """Grade code by the course's scenarios; raises `ScenarioError` if none is for it.
+    """Run a student's code in the course's scenarios, and return its grade with advice.
 
-    membership: a built-in protocol that runs in place of its own.
-    remembers: whether the cache of C++ builds keeps the result of the runs for later processes.
-    The points of C++ are provisional, and its advice names no branch; `confirm_standing` adds both.
+    For C++, the points are provisional, and the advice does not name the branch of the code that
+    causes the defect. `confirm_standing` confirms the points and adds the branch.
+
+    Args:
+        membership: The name of a built-in membership protocol to use instead of the student's.
+        remembers: Whether to keep the result for C++ in the build cache, for later processes.
+
+    Raises:
+        ScenarioError: None of the course's scenarios applies to the code.
     """
     scenarios = [one.scenario for one in RunName(code, membership=membership).course_tests()]
     first, seed = scenarios[0], scenarios[0].seed
     if needs_confirmation(first):
         code.prepare()
-        with ThreadPoolExecutor(1) as compiler:  # its review takes as long as the runs
+        # The review takes as long as the runs, so it is computed and cached at the same time.
+        with ThreadPoolExecutor(1) as compiler:
             compiler.submit(_review, code)
             played = _remembered(scenarios) if remembers else _played(scenarios)
         return replace(_reviewed(played, code), confirmation=Confirmation("pending"))
-    with redirect_stdout(None):  # nobody has asked to see these runs
+    with redirect_stdout(None):  # Hide whatever the student's code prints.
         report, flaw = grade_seed(scenarios, seed), find_nondeterminism(first)
     standing = standing_in(scenarios, report)
     if flaw:
@@ -137,12 +165,16 @@ def standing_of(code: NodeCode, membership: str | None = None, remembers: bool =
 
 
 def standing_in(scenarios: Sequence[Scenario], report: Report) -> Standing:
-    """Return the standing of the code that has got `report` in tests of the course."""
+    """Return the grade and advice for a student's code, given its `report` for `scenarios`."""
     return _reviewed(_by_runs(scenarios, report), scenarios[0].code)
 
 
 def with_named_branch(standing: Standing, scenarios: Sequence[Scenario]) -> Standing:
-    """Return a standing whose advice on C++ names the deciding branch; this takes some seconds."""
+    """Return a copy of the grade whose advice names the C++ branch that causes the defect.
+
+    This repeats a run and takes a few seconds. If the advice is not about points lost in one of
+    `scenarios`, the grade is returned unchanged.
+    """
     shown = next((scenario for scenario in scenarios if scenario.name == standing.scenario), None)
     if shown is None or standing.next is None or standing.next.kind:
         return standing
@@ -155,7 +187,7 @@ def _played(scenarios: Sequence[Scenario]) -> Standing:
 
 
 def _remembered(scenarios: Sequence[Scenario]) -> Standing:
-    """Return what `_played` does; the same program is played only once."""
+    """Return the result of `_played`, from the cache if this program was graded before."""
     from ringscope.nodes.cpp import cache
 
     program = cast("CppCode", scenarios[0].code).program()
@@ -163,26 +195,31 @@ def _remembered(scenarios: Sequence[Scenario]) -> Standing:
     if known := cache.recall(*inputs):
         return msgspec.json.decode(known, type=Standing)
     standing = _played(scenarios)
-    if not (standing.next and standing.next.kind in ("crash", "stop")):  # as on a slow machine
+    # A crash or an exceeded limit is not cached, because a slow machine may have caused it.
+    if not (standing.next and standing.next.kind in ("crash", "stop")):
         cache.remember(msgspec.json.encode(standing).decode(), *inputs)
     return standing
 
 
 def _reviewed(standing: Standing, code: NodeCode | None) -> Standing:
-    """Return the standing with what `make` and the course's script would say."""
+    """Return a copy of the grade with the build errors and compiler warnings of C++ code."""
     if (review := _review(code)) is None:
         return standing
     if review.errors:
         return replace(standing, next=_of_compiler(defects.MAKE_FAILS, review.errors), scenario="")
     if standing.next and standing.next.kind != "start":
         return replace(standing, warnings=_warnings(review, standing))
-    # Some courses take the whole folder, so this must not hide a defect.
+    # This build problem only arises if a course replaces the framework's files, and some courses
+    # take the whole folder. So it must not hide another defect.
     last = _of_compiler(defects.MAY_NOT_BUILD, review.hand_in)
     return replace(standing, next=standing.next or last)
 
 
 def _by_runs(scenarios: Sequence[Scenario], report: Report) -> Standing:
-    """Return the standing as far as the runs tell it."""
+    """Return the points in `report`, with advice on the first error or failed check.
+
+    To find the cause, the run with that error or check may be repeated.
+    """
     tests = {course_test(one): one for one in scenarios}
     checks = [c for c in (*report.mp1.checks, *report.mp2.checks) if scenario_of_check(c) in tests]
     points = [
@@ -206,13 +243,17 @@ def _by_runs(scenarios: Sequence[Scenario], report: Report) -> Standing:
     scenario = tests[scenario_of_check(lost[0])]
     with redirect_stdout(None):
         causes = _causes(_play(RunInputs.of(scenario, report.seed)))
-    if not causes:  # the code has chance of its own, so this play went well
+    if not causes:  # The code is nondeterministic: the repeated run lost no points.
         causes = [defects.ENDS_DIFFERENTLY.cause("Played again, it lost no points.")]
     return replace(standing, next=causes[0], scenario=scenario.name)
 
 
 def causes_of_check(inputs: RunInputs, check: str) -> Sequence[Cause]:
-    """Return what to mend for a lost check of a student's code; nothing for any other run."""
+    """Repeat a run of a student's code, and return the defects that made `check` lose points.
+
+    If the code raises an error, only that error is returned. The result is empty if the run has no
+    student's code or is not one of the course's tests.
+    """
     if inputs.scenario.code is None or course_test(inputs.scenario) is None:
         return []
     with redirect_stdout(None):
@@ -224,13 +265,17 @@ def causes_of_check(inputs: RunInputs, check: str) -> Sequence[Cause]:
 def _play(inputs: RunInputs) -> LiveRun:
     if not inputs.scenario.capabilities.is_remote:
         return LiveRun(inputs)
-    from ringscope.grader.causes.live_cpp import LiveCppRun  # logs are graded where C++ cannot run
+    # The import is local because logs must also be graded on systems that cannot run C++.
+    from ringscope.grader.causes.live_cpp import LiveCppRun
 
     return LiveCppRun(inputs)
 
 
 def _causes(live: LiveRun, only: str | None = None) -> list[Cause]:
-    """Return the causes of the first lost check, or of the `only` one; an error comes alone."""
+    """Return the causes of the first check that lost points, or of the check with the id `only`.
+
+    If the student's code raised an error, only that error is returned.
+    """
     if live.errors:
         return [explain_crash(_error(live.errors[0]), live)]
     checks = in_mending_order(grade_official(live.log, live.inputs.scenario, NEWEST_EDITION).checks)
@@ -245,12 +290,16 @@ def _causes(live: LiveRun, only: str | None = None) -> list[Cause]:
 
 
 def _review(code: NodeCode | None) -> "Review | None":
-    """Return what `make` and the course would say; a node in Python needs neither."""
+    """Return the build errors and warnings of C++ code, or None for a Python node."""
     return getattr(code, "review", None)
 
 
 def _warnings(review: "Review", standing: Standing) -> list[Cause]:
-    """A store that loses points on a sound MP1 is not told of that one's lines."""
+    """Return the first few compiler warnings that may explain the lost points.
+
+    If a store test lost points and the defect is not in MP1Node, warnings about MP1Node are
+    omitted.
+    """
     is_of_store = standing.scenario in STORE_TESTS and not (
         standing.next and _MP1 in standing.next.place
     )

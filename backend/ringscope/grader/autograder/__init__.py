@@ -1,6 +1,8 @@
-"""The files that make a platform grade with Ringscope; the scripts are templates in this folder.
+"""Build the zip file that sets up automatic grading on a platform such as Gradescope.
 
-They bring this release of Ringscope with them, so grades do not change during a term.
+`autograder_zip` builds the file, and `PLATFORMS` lists the supported platforms. The scripts are
+made from the templates in this folder. The zip includes this release of Ringscope, so that grades
+do not change during a term.
 """
 
 import shlex
@@ -24,19 +26,21 @@ from ringscope.grader.programs.submissions import Files, Skeleton
 from ringscope.grader.programs.workspace import files_to_copy
 from ringscope.intake import IntakeError
 
-#: All that `grade-program` imports.
+#: The third-party packages that `grade-program` needs.
 REQUIREMENTS = ("click", "cloudpickle", "jinja2", "loky", "mmh3", "msgspec", "numpy", "rich")
-#: Marks a zip as one that Ringscope may replace.
+#: The archive comment that identifies a zip as generated, so that Ringscope may overwrite it.
 _ZIP_COMMENT = b"ringscope autograder"
 
 
 class Platform(NamedTuple):
-    """A place where courses grade.
+    """A service that grades submissions automatically, such as Gradescope or GitHub Actions.
 
-    scripts: its own templates, by the path that they get.
-    folder: of the files that all platforms have.
-    is_public: students can read all of it.
-    seconds: the longest that all runs of a submission may take there; 0: the course chooses.
+    Attributes:
+        scripts: The platform's own scripts, as a mapping from the path in the zip to the template.
+        next_step: A sentence that explains to staff how to install the zip.
+        folder: The folder in the zip for the files that are common to all platforms.
+        is_public: Whether students can read all files of the zip.
+        seconds: The time limit for all runs of one submission, or 0 if the course can choose it.
     """
 
     scripts: Mapping[str, str]
@@ -46,7 +50,11 @@ class Platform(NamedTuple):
     seconds: int = 0
 
     def time_per_run(self, options: BatchOptions, kinds: Iterable[Assignment]) -> float:
-        """Return the limit with which a program that always hangs still gets its grade."""
+        """Return the CPU time limit for one run, in seconds.
+
+        This is the limit in `options`, lowered if necessary so that even a program that always
+        hangs is graded within the platform's time limit.
+        """
         tests = sum(
             len(program_tests(kind, True, options.edition, options.tests)) for kind in kinds
         )
@@ -79,7 +87,7 @@ PLATFORMS = {
     "prairielearn": Platform(
         {"Dockerfile": "prairielearn.docker", "run_autograder": "prairielearn.sh"},
         "Unpack it, build its Dockerfile, and name the image in externalGradingOptions.",
-        seconds=480,  # of 600, which include the build
+        seconds=480,  # The platform allows 600 seconds, including the build.
     ),
 }
 
@@ -91,15 +99,27 @@ def autograder_zip(
     tests: OwnTests,
     staff_mp1: Files | None = None,
 ) -> bytes:
-    """Return the package.  `options`: for `grade-program`.  Raises `IntakeError`."""
+    """Return the contents of a zip file that makes `platform` grade with Ringscope.
+
+    Args:
+        options: The command-line options for `grade-program`.
+        skeleton: The assignment's original files.
+        tests: The custom tests of the course.
+        staff_mp1: The staff's membership protocol, on which students' stores may be graded.
+
+    Raises:
+        IntakeError: Students could read a hidden test on this platform, or the files are too large.
+    """
     if platform.is_public and any(test.hidden for test in tests.test):
         raise IntakeError(
             "students can read all files of the package there; give each test hidden = false, or "
             "grade the hidden ones with grade-program after the deadline"
         )
-    # Not on the disk, where Windows forbids some names and confuses those that differ in case.
+    # The zip is assembled in memory, because Windows forbids some file names and confuses names
+    # that differ only in case.
     words, common = shlex.join(options), {"ringscope.zip": _zip(_library())}
-    # Not pinned exactly: the platform's Python may be too old for the release that is here.
+    # The versions are only upper bounds, because the platform's Python may be too old for the
+    # versions that are installed here.
     bounds = (f"{name}<={version(name)}\n" for name in REQUIREMENTS)
     common["requirements.txt"] = "".join(bounds).encode()
     for kind, files in skeleton.items():
@@ -137,7 +157,10 @@ def _script(template: str, words: str) -> bytes:
 
 
 def _toml(tests: OwnTests) -> bytes:
-    """Return the file of these tests, with their scenarios in it.  JSON's values are TOML's."""
+    """Return the tests as a TOML file that includes the text of their scenarios.
+
+    The values are encoded as JSON, which is also valid TOML for these types.
+    """
     lines = [b"official = " + msgspec.json.encode(tests.official)]
     for test in tests.test:
         fields = [one for one in msgspec.structs.asdict(test).items() if one[1] is not None]
@@ -150,7 +173,7 @@ def _zip(files: Mapping[str, bytes]) -> bytes:
         archive.comment = _ZIP_COMMENT
         for path in sorted(files, key=PurePosixPath):
             member, content = zipfile.ZipInfo(path), files[path]
-            member.create_system = 3  # Unix, for the permissions
+            member.create_system = 3  # 3 means Unix, which is needed to store permissions.
             member.external_attr = (0o100755 if content.startswith(b"#!") else 0o100644) << 16
             archive.writestr(member, content, zipfile.ZIP_DEFLATED)
     return packed.getvalue()

@@ -1,4 +1,9 @@
-"""The log of one of the course's tests: its peers, its operations, and where it ends."""
+"""Interpret the parsed log of one of the course's tests.
+
+A log is only a list of lines. The checks need to know which peers were alive at which tick
+(`LoggedGroup`), which result lines belong to which client request (`LoggedRequests`), and whether
+the program stopped early. `CourseLog` computes each of these on first use.
+"""
 
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
@@ -28,19 +33,21 @@ from ringscope.grader.logs.records import (
 from ringscope.scenario import Scenario
 from ringscope.scenario.course_driver import CRASH_TICK, TEST_TICKS
 
-#: Ticks in which a failed peer must be removed: five times the 20 ticks after which the course's
-#: template removes members.  The assignment has no number.  The slowest of the usual protocols
-#: needs 40; more than 50 would be too late for the store tests.
+#: The ticks within which a failed peer must be removed. The assignment gives no number, so this is
+#: five times the 20-tick timeout of the course's template. The slowest of the usual protocols needs
+#: 40 ticks, and more than 50 would be too late for the store tests.
 DETECTION_LIMIT = 100
-#: The latest result that belongs to an operation, in ticks after it.  A later line is, for example,
-#: a copy made by stabilisation.  The course's tests leave the slowest operation 50 ticks.
+#: The maximum ticks between an operation and a result line that belongs to it. A later line may,
+#: for example, be a copy made by stabilisation. The course's tests allow at most 50 ticks.
 ANSWER_LIMIT = 60
-#: A coordinator that lives this long after an operation, in ticks, must have logged a result.  The
-#: course's tests have at least this time between two steps.
+#: A coordinator that is still alive this many ticks after an operation must log a result. The steps
+#: of the course's tests are at least this far apart.
 ANSWER_DUE = 9
-#: The number of latest requests for a key among which a result's request is searched.
+#: A result is matched against at most this many of the most recent requests for its key.
 MAX_CANDIDATES = 20
-#: The steps of the read and update tests.
+#: The steps of the read and update tests, each one operation. Step 1 has no failure, 2 follows the
+#: crash of one replica, and 3.1 that of two more. Step 3.2 follows stabilisation, 4 follows the
+#: crash of a peer without a copy, and 5 uses a key that does not exist.
 STEPS = ("1", "2", "3.1", "3.2", "4", "5")
 
 
@@ -48,13 +55,14 @@ M = TypeVar("M", JoinedRecord, RemovedRecord)
 
 
 class RunConditions(NamedTuple):
-    """Properties of the run that a log is of; the defaults are those of the course's scenarios.
+    """The settings of the run that wrote a log. The defaults match the course's scenarios.
 
-    peers: their number, None if only the log shows it.
-    crash_tick: first failure of the membership tests.
-    step_ticks: operations 1, 2, 3.1, 3.2 and 4 of the read and update tests.
-    detection_limit: ticks in which each failed peer must be removed.
-    is_lossless: no message is lost, except to and from crashed peers.
+    Attributes:
+        peers: The number of peers, or None if it must be inferred from the log.
+        crash_tick: The tick of the first failure in the membership tests.
+        step_ticks: The ticks of steps 1, 2, 3.1, 3.2 and 4 of the read and update tests.
+        detection_limit: The number of ticks within which a failed peer must be removed.
+        is_lossless: Whether all messages between live peers are delivered.
     """
 
     peers: int | None = None
@@ -69,7 +77,7 @@ class RunConditions(NamedTuple):
 
     @classmethod
     def of(cls, scenario: Scenario) -> "RunConditions":
-        """Return the conditions of the runs of a scenario."""
+        """Return the conditions under which `scenario` runs."""
         delay = scenario.schedule_delay
         return cls(
             peers=scenario.peers,
@@ -89,17 +97,17 @@ class RunConditions(NamedTuple):
 
 
 class LoggedGroup:
-    """The peers of a log, their failures, and the joins and removals that they logged."""
+    """The membership facts in a log: the peers, their failures, and their joins and removals."""
 
     def __init__(self, records: Records, conditions: RunConditions) -> None:
         self._records = records
         self.peers = conditions.peers or _count_peers(records)
         self.members = range(1, self.peers + 1)
         self.failures = [record for record in records.of(FailedRecord) if record.peer != UNNAMED]
-        #: By peer: the ticks from which on it was down (False) or up (True).  It is still up in the
-        #: tick in which it fails.
+        #: For each peer, the sorted (tick, is_up) pairs at which its state changes. A peer still
+        #: counts as up during the tick in which it fails.
         self._changes: dict[int, list[tuple[int, bool]]] = {}
-        #: By peer: the tick in which it first failed or left.
+        #: For each peer, the tick in which it first failed or left.
         self._first_ends: dict[int, int] = {}
         for end in (*records.of(FailedRecord), *records.of(LeftRecord)):
             self._changes.setdefault(end.peer, []).append((end.tick + 1, False))
@@ -113,7 +121,7 @@ class LoggedGroup:
 
     @cached_property
     def failed(self) -> dict[int, FailedRecord]:
-        """The peers that failed and stayed down, with their last failure."""
+        """The peers that failed and stayed down, each mapped to the record of its last failure."""
         last = {failure.peer: failure for failure in self.failures}
         return {peer: failure for peer, failure in last.items() if not self.is_alive(peer)}
 
@@ -124,29 +132,29 @@ class LoggedGroup:
         return [peer for peer in self.members if peer not in failed]
 
     def is_alive(self, peer: int, tick: int | None = None) -> bool:
-        """Return whether a peer was up in `tick`; None: at the end."""
+        """Return whether `peer` was up in `tick`, or at the end of the log if `tick` is None."""
         changes = self._changes.get(peer, [])
         before = len(changes) if tick is None else bisect_right(changes, (tick, True))
         return before == 0 or changes[before - 1][1]
 
     @cached_property
     def first_failure(self) -> int | None:
-        """The tick of the first failure, None if there is none."""
+        """The tick in which the first peer failed, or None if no peer failed."""
         return min((failure.tick for failure in self.failures), default=None)
 
     @cached_property
     def joins(self) -> dict[int, dict[int, JoinedRecord]]:
-        """By observer and member: the first line in which one logged that the other joined."""
+        """`joins[peer][member]` is the first record in which `peer` added `member` to its list."""
         return _by_observer(self._records.of(JoinedRecord))
 
     @cached_property
     def removals(self) -> dict[int, dict[int, RemovedRecord]]:
-        """By observer and member: the first line in which one logged that it removed the other."""
+        """`removals[peer][member]` is the first record in which `peer` removed `member`."""
         return _by_observer(self._records.of(RemovedRecord))
 
     @cached_property
     def has_formed(self) -> bool:
-        """Whether any peer logged that it added or removed another one."""
+        """Whether any peer logged that it added or removed a member other than itself."""
         return any(
             member != peer
             for peer in (*self.joins, *self.removals)
@@ -155,7 +163,7 @@ class LoggedGroup:
 
     @cached_property
     def false_removals(self) -> list[RemovedRecord]:
-        """The removals of members that had neither failed nor left by then."""
+        """The records in which a peer removed a member that had not yet failed or left."""
         return [
             removed
             for removed in self._records.of(RemovedRecord)
@@ -172,9 +180,11 @@ class LoggedGroup:
 
 
 def _count_peers(records: Records) -> int:
-    """Return the number of peers: the framework creates 1 to N, or else each logs something.
+    """Infer the number of peers from the highest peer number in the log.
 
-    A highest number of more than twice their count is a garbled address.
+    The framework's `APP` lines are used if there are any, and otherwise all lines. If the highest
+    number is more than twice the number of different peers, it probably comes from a garbled
+    address, so the number of different peers is returned instead.
     """
     created = {record.peer for record in records.of(CreatedRecord)}
     known = created or {record.peer for record in records if record.peer != UNNAMED}
@@ -190,9 +200,12 @@ def _by_observer(records: list[M]) -> dict[int, dict[int, M]]:
 
 
 class LoggedRequest:
-    """A client operation, the replicas' replies, and the coordinator's results.
+    """A client operation in a log, together with the result lines that belong to it.
 
-    transactions: the numbers that the replicas logged for it.
+    Attributes:
+        replies: The result lines of the replicas.
+        results: The result lines of the coordinator.
+        transactions: The transaction numbers in the replicas' lines.
     """
 
     def __init__(self, operation: OperationRecord) -> None:
@@ -206,22 +219,22 @@ class LoggedRequest:
 
     @property
     def accepted(self) -> set[int]:
-        """The replicas that logged success."""
+        """The replicas that logged that the operation succeeded."""
         return {reply.peer for reply in self.replies if reply.ok}
 
     @property
     def refused(self) -> set[int]:
-        """The replicas that logged a fail."""
+        """The replicas that logged that the operation failed."""
         return {reply.peer for reply in self.replies if not reply.ok}
 
     @property
     def successes(self) -> list[ResultRecord]:
-        """The coordinator's success lines."""
+        """The records in which the coordinator logged that the operation succeeded."""
         return [result for result in self.results if result.ok]
 
     @property
     def failures(self) -> list[ResultRecord]:
-        """The coordinator's fail lines."""
+        """The records in which the coordinator logged that the operation failed."""
         return [result for result in self.results if not result.ok]
 
     def accepted_before(self, tick: int) -> set[int]:
@@ -229,20 +242,21 @@ class LoggedRequest:
         return {reply.peer for reply in self.replies if reply.ok and reply.tick <= tick}
 
     def lines(self) -> list[OperationRecord | ResultRecord]:
-        """Return the operation, and its replies and results in the order of the file."""
+        """Return the record of the operation, followed by its replies and results in file order."""
         results: list[OperationRecord | ResultRecord] = [*self.replies, *self.results]
         return [self.operation, *sorted(results, key=_line)]
 
 
 class LoggedRequests:
-    """All requests in a log with their replies and results.
+    """All client requests in a log, each matched with its replies and results.
 
-    unmatched: replies and results that belong to no request.
+    Transaction numbers are unreliable, because some solutions count them per peer or log -1. So a
+    replica's reply is assigned to the latest earlier request of the same kind and key. For a
+    coordinator's result, we prefer a request that this peer received, and then one whose replicas
+    logged the same transaction number.
 
-    Transaction numbers are unreliable: some solutions count per peer, or log -1.  So the reply of a
-    replica belongs to the last request of its kind and key before it.  The result of a coordinator
-    belongs to a request that it received, if possible with the transaction that the replicas
-    logged.
+    Attributes:
+        unmatched: The replies and results that belong to no request.
     """
 
     def __init__(
@@ -269,11 +283,11 @@ class LoggedRequests:
                     self.unmatched.append(result)
 
     def of(self, kind: OperationKind) -> list[LoggedRequest]:
-        """Return the requests of one kind, by tick."""
+        """Return the requests of one kind, sorted by tick."""
         return sorted((one for one in self.all if one.operation.kind == kind), key=_tick)
 
     def for_key(self, kind: OperationKind, key: str) -> list[LoggedRequest]:
-        """Return the requests of one kind for one key, by tick."""
+        """Return the requests of one kind for one key, sorted by tick."""
         return self._by_key.get((kind, key), [])
 
     def creators(self, key: str) -> set[int]:
@@ -284,18 +298,21 @@ class LoggedRequests:
         return self._creators[key]
 
     def _candidates(self, result: ResultRecord) -> list[LoggedRequest]:
-        """Return the requests that a result may belong to, by tick."""
+        """Return the recent requests with the same kind and key as `result`, sorted by tick."""
         same = self.for_key(result.kind, result.key)
         end = bisect_right(same, result.tick, key=_tick)
         start = bisect_left(same, result.tick - ANSWER_LIMIT, key=_tick)
         return same[max(start, end - MAX_CANDIDATES) : end]
 
     def redundant_copies(self, group: LoggedGroup, replicas: int) -> tuple[int, list[ResultRecord]]:
-        """Return the number of copies lost by failures, and the copies made that were not needed.
+        """Find the copies of keys that stabilisation made although they were not needed.
 
-        A peer that logs `create success` without a client's create makes a copy.  It is needed if
-        this peer does not have the key and fewer than `replicas` live peers do.  Copies that are
-        not logged remain unknown.
+        A `create success` line without a client's create means that the peer stored a copy. The
+        copy is needed if that peer does not have the key and fewer than `replicas` live peers do.
+        Copies that are not logged cannot be detected.
+
+        Returns:
+            The number of copies that were lost when peers failed, and the unneeded copies.
         """
         holders: dict[str, set[int]] = defaultdict(set)
         for request in self.of("create"):
@@ -319,15 +336,17 @@ class LoggedRequests:
         return lost, redundant
 
     def stale_results(self) -> list[tuple[ResultRecord, ResultRecord]]:
-        """Return the copies and reads that show an older value after a successful update.
+        """Find the reads and stabilisation copies that have an old value after an update.
 
-        Each is in a pair after the coordinator's result of that update.
+        Returns:
+            Pairs of the coordinator's success record for the update, and the stale record.
         """
         updates = {result.line.number: one for one in self.all for result in one.successes}
         results = [result for one in self.all for result in one.successes]
         shown = [one for one in results if one.kind in ("read", "update")]
         writes = [o.operation for o in self.all if o.operation.kind in ("create", "update")]
-        written: dict[tuple[str, str | None], int] = {}  # by key and value: line of the last write
+        # For each (key, value), the line number of the last request that wrote it.
+        written: dict[tuple[str, str | None], int] = {}
         updated: dict[str, ResultRecord] = {}
         stale = []
         events: list[OperationRecord | ResultRecord] = [
@@ -349,12 +368,12 @@ class LoggedRequests:
 
 
 def is_copy(result: ResultRecord) -> bool:
-    """Return whether a replica logged that it stored a copy."""
+    """Return whether `result` is a replica's `create success` line, so that it stored a copy."""
     return result.kind == "create" and result.role == "server" and result.ok
 
 
 def _similarity(result: ResultRecord, request: LoggedRequest) -> tuple[bool, bool, bool, int]:
-    """Return how well a coordinator's result fits a request, for comparison."""
+    """Return a sort key that is higher the better a coordinator's result matches `request`."""
     waiting = not request.results
     return (
         request.coordinator == result.peer,
@@ -373,9 +392,12 @@ def _line(record: Record) -> LogLine:
 
 
 class CourseLog:
-    """The log of a run of the course's `test`, parsed once for all checks.
+    """The log of one of the course's tests, parsed once and shared by all checks.
 
-    printed: the lines that `grep` prints; the official rules know no others.
+    Args:
+        test: The name of the test, such as "read" or "singlefailure".
+        printed: How many of `lines` come before the first binary data, or None for all. The
+            official rules see only these lines, because `grep` prints no others.
     """
 
     def __init__(
@@ -390,12 +412,12 @@ class CourseLog:
 
     @cached_property
     def records(self) -> Records:
-        """The records in its lines."""
+        """The records parsed from the lines of the log."""
         return parse_records(self.lines)
 
     @cached_property
     def group(self) -> LoggedGroup:
-        """Its peers."""
+        """The peers in the log, with their failures, joins and removals."""
         return LoggedGroup(self.records, self.conditions)
 
     @cached_property
@@ -405,7 +427,11 @@ class CourseLog:
 
     @cached_property
     def is_idle(self) -> bool:
-        """Whether the peers do nothing of what the test is about, as in the untouched template."""
+        """Whether the program did none of the tested work, like the unmodified template.
+
+        In a membership test, no peer added or removed another peer. In a store test, no peer logged
+        the result of an operation.
+        """
         if self.test not in MEMBERSHIP_TESTS:
             return not self.records.of(ResultRecord)
         return self.group.peers > 1 and not self.group.has_formed
@@ -417,31 +443,35 @@ class CourseLog:
 
     @property
     def operation_kind(self) -> OperationKind | None:
-        """The kind of operation that a store test is about; None for a membership test."""
+        """The kind of operation that this store test checks, or None for a membership test."""
         return next((kind for kind in STORE_TESTS if kind == self.test), None)
 
     @cached_property
     def steps(self) -> dict[str, LoggedRequest | None]:
-        """The six steps of a read or update test; None for one that the log does not have."""
+        """The request of each step of a read or update test, by the step's name, such as "3.1".
+
+        The value is None if the log does not contain that step.
+        """
         requests = self.requests.of("update" if self.test == "update" else "read")
         valid = [one for one in requests if one.key != INVALID_KEY]
         invalid = [one for one in requests if one.key == INVALID_KEY]
         ticks = self.conditions.step_ticks
         on_time = {one.tick: one for one in reversed(valid) if one.tick in ticks}
         steps = [on_time.get(tick) for tick in ticks]
-        if 2 * sum(one.tick in ticks for one in valid) < len(valid):  # not the course's schedule
+        # If most requests are not at the expected ticks, assign them to the steps in order.
+        if 2 * sum(one.tick in ticks for one in valid) < len(valid):
             steps = [*valid[: len(ticks)], *[None] * (len(ticks) - len(valid))]
         return dict(zip(STEPS, [*steps, invalid[-1] if invalid else None], strict=True))
 
-    # --- the end of the log -----------------------------------------------------------------------
+    # --- The end of the log -----------------------------------------------------------------------
 
     @cached_property
     def stopped_at(self) -> int | None:
-        """The tick at which the program stopped early; None if the log does not show that.
+        """The last tick of the log if the program stopped early, or None if there is no sign of it.
 
-        The sign is a missing line that the course's framework always writes: the driver logs
-        failures and operations when they are due, and other lines follow each of them.  With the
-        course's logger, peer 1 logs the time every 500 ticks until it fails.
+        The sign is that a line is missing which the course's framework always writes. Its driver
+        logs failures and operations at fixed ticks, and other lines follow each of them. With the
+        course's logger, peer 1 also logs the time every 500 ticks while it is alive.
         """
         records, last = self.records, self.records.last_tick
         if records.of(TimeRecord) or last >= self.conditions.ticks - 1:
@@ -457,9 +487,10 @@ class CourseLog:
 
     @property
     def time_is_due(self) -> bool:
-        """Whether the log of a complete run has a time line of peer 1."""
+        """Whether this log would contain peer 1's `@@time` line if the run had finished."""
         long_enough = self.conditions.ticks > TIME_LINE_INTERVAL
-        # Compiled without DEBUGLOG, a program logs neither starts nor the time.  MP1 needs it.
+        # A program that is compiled without DEBUGLOG logs neither starts nor the time. MP1 does not
+        # work without that flag, so we assume that it is set there.
         has_debug_log = self.test in MEMBERSHIP_TESTS or bool(self.records.of(StartedRecord))
         return self.records.magic and has_debug_log and self._is_time_keeper_alive and long_enough
 
@@ -469,7 +500,10 @@ class CourseLog:
 
     @property
     def next_event(self) -> str | None:
-        """The event that the course's driver should have logged next, in words; None if none."""
+        """The next event that the course's driver should have logged, or None if none is missing.
+
+        The event is described in words, such as "the failure at tick 100".
+        """
         operations, last = self.records.of(OperationRecord), self.records.last_tick
         if self.test in MEMBERSHIP_TESTS:
             missing = not self.records.of(FailedRecord) and last < self.conditions.crash_tick

@@ -1,12 +1,13 @@
-"""Decides which of a student's logs count for each scenario.
+"""Decide which of a student's logs is graded for each scenario.
 
-The logs may lie in any of the student's folders. For each scenario the evidence is:
+The logs may be in any of the student's folders. The candidates for one scenario are called its
+`Evidence`, which is in one of four states:
 
-- present: one log counts. One that is named after the scenario goes before the others in its
-  folder and below.
-- duplicate: several logs have an equal claim, and the best of them counts.
-- missing: there is no log, which counts as an empty one.
-- unreadable: the log, or a file that may hold it, cannot be read. Then there is no grade.
+- present: There is exactly one candidate. A log that is named after the scenario takes precedence
+  over the other logs in its folder and subfolders.
+- duplicate: There are several equally good candidates. The one with the most points counts.
+- missing: There is no log. The scenario is graded as if its log were empty.
+- unreadable: The log, or a file that may contain it, cannot be read. There is no grade.
 """
 
 from collections import Counter, defaultdict
@@ -41,13 +42,13 @@ from ringscope.scenario import Scenario
 
 
 class Evidence(NamedTuple):
-    """The logs that may count for one scenario."""
+    """The logs of one student that are candidates for being graded in one scenario."""
 
     logs: tuple[FoundLog, ...] = ()
 
     @property
     def state(self) -> Literal["present", "missing", "unreadable", "duplicate"]:
-        """See the module's description."""
+        """Whether the scenario has one log, no log, an unreadable log, or several logs."""
         if any(isinstance(log.file, UnreadableLog) for log in self.logs):
             return "unreadable"
         return "duplicate" if len(self.logs) > 1 else "present" if self.logs else "missing"
@@ -57,12 +58,13 @@ class LogSet(msgspec.Struct, frozen=True):
     """The logs of one student or group for one assignment.
 
     Attributes:
-        path: The name for messages and results.
+        path: The name of the set in messages and results.
         kind: The assignment. It may be None if there is a `problem`.
-        evidence: For each scenario that is graded.
-        scenario: That of the only log, if the user named it. None means the course's scenarios.
-        problem: Why the set cannot be graded at all.
-        needs_scenario: The problem is that the log does not show its scenario.
+        evidence: The candidate logs for each scenario that is graded.
+        scenario: The scenario of the set's only log, if the user specified it. None means that the
+            course's scenarios apply.
+        problem: The reason why the set cannot be graded at all, or None.
+        needs_scenario: Whether the problem is that the log's scenario could not be determined.
     """
 
     path: str
@@ -76,27 +78,27 @@ class LogSet(msgspec.Struct, frozen=True):
 
     @property
     def logs(self) -> dict[str, UserFile]:
-        """The first log of each scenario that has one."""
+        """The first candidate log of each scenario that has any, by the scenario's name."""
         return {test: found.logs[0].file for test, found in self.evidence.items() if found.logs}
 
     @property
     def wanted(self) -> tuple[str, ...]:
-        """The scenarios that are graded, for programs of release 0.11."""
+        """The names of the graded scenarios. This is kept for compatibility with release 0.11."""
         return tuple(self.evidence)
 
     @property
     def size(self) -> int:
-        """Total size of its logs, in bytes."""
+        """The total size of the files in `logs`, in bytes."""
         return sum(log.size for log in self.logs.values())
 
     def with_logs(self, files: Mapping[str, UserFile]) -> "LogSet":
-        """Return the set with these files as the only logs of their scenarios."""
+        """Return a copy in which each scenario in `files` has that file as its only log."""
         given = {test: Evidence((FoundLog(test, file, test),)) for test, file in files.items()}
         return replace(self, evidence={**self.evidence, **given})
 
 
 def scenario_assignment(scenario: Scenario) -> Assignment:
-    """Return the assignment that a scenario belongs to; raises `IntakeError` if none."""
+    """Return the assignment of `scenario`, or raise `IntakeError` if it is not a course test."""
     test = course_test(scenario)
     if test is None:
         raise IntakeError(
@@ -113,18 +115,21 @@ def collect_evidence(
     scenario: Scenario | None,
     is_whole: bool | None,
 ) -> list[LogSet]:
-    """Return a set for each assignment that a student has logs of; notes name all other logs.
+    """Group one student's logs into a `LogSet` for each assignment.
+
+    Logs that are not graded are listed in the notes of the sets.
 
     Args:
         path: The student's folder.
-        found: At least one log.
-        unread: A sentence on each further file that may hold logs, but could not be read.
-        scenario: The one that the user has named for logs that do not show theirs.
-        is_whole: Whether scenarios without a log are graded, too. None: unless there is only one
-            log, without a scenario in its name.
+        found: The student's logs. There must be at least one.
+        unread: A sentence about each other file that may contain logs but could not be read.
+        scenario: The scenario that the user specified for logs whose names do not give one.
+        is_whole: Whether to grade the whole assignment, including scenarios without a log. If None,
+            the whole assignment is graded unless there is only one log and its name gives no
+            scenario.
     """
     logs, notes, doubts = _with_short_paths(found), list[str](), [*unread]
-    # Innermost folders first, because each may hold a complete series of runs.
+    # Start with the innermost folders, because each may contain a complete series of runs.
     for folder in sorted({up for log in logs for up in upwards(log.folder)}, reverse=True):
         inside = [log for log in logs if folder in upwards(log.folder)]
         others = [log for log in logs if folder not in upwards(log.folder)]
@@ -144,7 +149,8 @@ def collect_evidence(
     elif scenario and not asked and is_whole and scenario.name not in ASSIGNMENT_OF:
         problem = f"the grade is for {scenario.name}, and its logs are of the course's scenarios"
         return [LogSet(path, None, problem=f"{problem}; rename the log, or leave out --conf")]
-    # Beside logs named after their scenarios, a dbg.log of the other assignment is left over.
+    # If a folder has logs named after their scenarios, a plain dbg.log in it is probably left over
+    # from an earlier run. It must not add another assignment.
     named = {log.folder for log in logs if log.rank}
     deciding = [log for log in logs if log.rank or named.isdisjoint(upwards(log.folder))]
     kinds = sorted({ASSIGNMENT_OF[log.test] for log in deciding if log.test})
@@ -164,7 +170,10 @@ def collect_evidence(
 
 
 def set_of_scenario(path: str, log: FoundLog, scenario: Scenario) -> LogSet:
-    """Return the set of a log whose scenario the user has named."""
+    """Return a set with the single `log`, to be graded as a run of the user's `scenario`.
+
+    The set gets a note if the content of the log suggests another scenario.
+    """
     kind, name = scenario_assignment(scenario), scenario.name
     guess = log.guess if log.guess.why else guess_scenario(log.file)
     notes = []
@@ -174,7 +183,10 @@ def set_of_scenario(path: str, log: FoundLog, scenario: Scenario) -> LogSet:
 
 
 def may_be_of(log: FoundLog, scenario: Scenario) -> bool:
-    """Return whether the content of a log allows a scenario; a timeline may add anything."""
+    """Return whether the content of `log` is consistent with a run of `scenario`.
+
+    This is always true for a scenario with a timeline, whose actions can add any lines to the log.
+    """
     return bool(scenario.timeline) or log.guess.allows(course_test(scenario))
 
 
@@ -192,14 +204,17 @@ def _are_in(folder: str, logs: Sequence[FoundLog]) -> bool:
 
 
 def _drop_copies(logs: Sequence[FoundLog], notes: list[str], doubts: list[str]) -> list[FoundLog]:
-    """Return the logs with each run once, and add to the notes and the doubts."""
+    """Return the logs without byte-for-byte duplicates.
+
+    Each dropped log is described in `notes`, and also in `doubts` if it may be a separate run.
+    """
     sizes, alike = Counter(log.file.size for log in logs), defaultdict(list)
     for log in logs:
         if sizes[log.file.size] > 1:
             alike[log.file.size, head_of(log.file, MAX_RESTORED)].append(log)
     kept = [*logs]
     for group in (group for group in alike.values() if len(group) > 1):
-        # A program that stops early writes the same log in each scenario.
+        # These may not be copies: a program that stops early writes the same log in every scenario.
         if len((guess := guess_scenario(group[0].file)).tests) not in (1, 2):
             continue
         original = min(
@@ -208,7 +223,8 @@ def _drop_copies(logs: Sequence[FoundLog], notes: list[str], doubts: list[str]) 
         for copy in (log for log in group if log is not original):
             kept.remove(copy)
             same = f"has the same bytes as {original.name}"
-            # Lost messages need not change a log, so two such runs can be alike.
+            # Message loss does not always change a log, so the two single-failure scenarios can
+            # have identical logs.
             is_claimed = copy.rank and copy.test != original.test
             is_twin = not original.rank and basename(copy.path) == basename(original.path)
             if guess.tests == ONE_FAILURE and (is_claimed or is_twin):
@@ -243,7 +259,8 @@ def _build_set(
 
 def _select(test: str, logs: Sequence[FoundLog]) -> Evidence:
     rivals = [log for log in logs if log.test == test]
-    # The order of runs in one file is the order of time; that of file names is not.
+    # Runs within one file are in chronological order, so only the last one counts. Different files
+    # have no such order, so each remains a candidate.
     last_runs = {
         log.path: log
         for log in rivals

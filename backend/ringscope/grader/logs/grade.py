@@ -1,4 +1,4 @@
-"""Grades log sets by the official rubric, the strict one, or both, and summarizes a class."""
+"""Grade log sets with the official rubric, the strict rubric or both, and summarize a class."""
 
 import os
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -31,26 +31,28 @@ Rubric = Literal["official", "strict", "both"]
 RUBRICS: tuple[Rubric, ...] = ("official", "strict", "both")
 KIND_TITLES: dict[Assignment, str] = {"mp1": "MP1 membership", "mp2": "MP2 key-value store"}
 
-#: Limit for one log set, in seconds of processor time; those of the course take a tenth of one.
-#: The official rules use keys as regular expressions, some of which would never end.
+#: The CPU time limit for grading one log set, in seconds. A typical set takes 0.1 seconds. The
+#: official rules use keys as regular expressions, and some of those would run forever.
 TIME_LIMIT = 60
-#: A log with more lines about members and operations gets its points, but no explanation.
+#: A log with more than this many relevant lines gets its points, but no explanation.
 MAX_EXPLAINED = 250_000
 
 
 class GradedLogSet(msgspec.Struct, frozen=True):
-    """The grade of one log set.
+    r"""The grade of one student's logs for one assignment.
 
-    kind: the assignment, None if it is unknown.
-    official, strict: None if this rubric was not requested, or if there is a problem.
-    missing: scenarios without a log.
-    notes: peculiarities of the logs, and what the grade assumes.
-    problem: sentence that says why the set could not be graded, else None.
-    maximum: the full marks of the whole assignment, by this edition and rubric; 0 if unknown.
-    verdict: what decides about passing beside the checks, such as a correction by staff.
-    counted: the log that was graded, for each scenario that had several.
+    All strings are safe to encode, because bytes that are not valid UTF-8 are escaped as in `\x9d`.
 
-    All texts can be encoded: bytes that are not UTF-8 appear as `\\x9d`.
+    Attributes:
+        kind: The assignment, or None if it is unknown.
+        official: The official checks, or None if they were not requested or there is a `problem`.
+        strict: The strict checks, or None in the same cases.
+        missing: The scenarios without a log.
+        notes: Sentences about anything unusual in the logs, and about what the grade assumes.
+        problem: The reason why the set could not be graded, or None.
+        maximum: The maximum points of the whole assignment, or 0 if that is unknown.
+        verdict: An extra check that affects passing, such as a correction by staff.
+        counted: The log that was graded, for each scenario that had several.
     """
 
     path: str
@@ -71,20 +73,20 @@ class GradedLogSet(msgspec.Struct, frozen=True):
 
     @property
     def sections(self) -> dict[Rubric, Section]:
-        """The requested sections, by rubric."""
+        """The checks of each rubric that was graded."""
         both: dict[Rubric, Section | None] = {"official": self.official, "strict": self.strict}
         return {rubric: section for rubric, section in both.items() if section is not None}
 
     def official_of(self, test: str) -> Section:
-        """Return the official checks of one of its logs."""
+        """Return the official checks of the scenario named `test`."""
         name = MEMBERSHIP_TESTS.get(test, test)
         own = [check for check in self.section.checks if check.id.split(".")[0] == name]
-        # A scenario that is not the course's is the only one in its set.
+        # A custom scenario is the only one in its set, so all checks belong to it.
         return Section.of(own or self.section.checks)
 
     @property
     def checks(self) -> list[Check]:
-        """The checks of all sections, each with a different id."""
+        """The checks of all graded rubrics in one list. Their ids are unique."""
         return [check for section in self.sections.values() for check in section.checks]
 
     @property
@@ -94,7 +96,7 @@ class GradedLogSet(msgspec.Struct, frozen=True):
 
     @property
     def to_mend(self) -> dict[Rubric, list[ToMend]]:
-        """The distinct causes of lost points, by rubric."""
+        """The distinct defects that cost points and should be fixed, for each rubric."""
         return {rubric: what_to_mend(section.checks) for rubric, section in self.sections.items()}
 
     @property
@@ -104,14 +106,17 @@ class GradedLogSet(msgspec.Struct, frozen=True):
 
     @property
     def deciding_checks(self) -> list[Check]:
-        """The checks that decide about passing; a passed `verdict` overrules the failed ones."""
+        """The checks that determine whether the student passes, including `verdict` if it is set.
+
+        If `verdict` has passed, it overrules the failed checks, so they are left out.
+        """
         if self.verdict is None:
             return self.checks
         return [*(c for c in self.checks if c.passed or not self.verdict.passed), self.verdict]
 
     @property
     def has_failed(self) -> bool:
-        """Whether it could not be graded, or a deciding check has failed."""
+        """Whether the set could not be graded, or one of its `deciding_checks` failed."""
         return bool(self.problem) or not all(check.passed for check in self.deciding_checks)
 
 
@@ -121,9 +126,9 @@ def grade_log_set(
     seconds: float = TIME_LIMIT,
     edition: EditionName = EDITION_OF_LOGS,
 ) -> GradedLogSet:
-    """Return the grade of a log set; raises nothing, errors become its `problem`.
+    """Grade a log set. Errors are not raised, but reported in the `problem` of the result.
 
-    seconds: limit of processor time.  It works only in the main thread of a process.
+    `seconds` limits the CPU time. The limit is only enforced in the main thread of a process.
     """
     try:
         if log_set.problem is not None:
@@ -148,21 +153,26 @@ def grade_log_set(
 def grade_official(
     log: CourseLog, scenario: Scenario | None = None, edition: EditionName = EDITION_OF_LOGS
 ) -> Section:
-    """Return the official checks of a log; `scenario`: None for the course's scenario of its test.
+    """Apply the course's official rules to a log, and return the checks.
 
-    The explanations of lost points have no causes yet; `explain_section` adds them.
+    If `scenario` is None, the course's scenario for `log.test` is used. The explanations of lost
+    points have no causes yet. Call `explain_section` to add them.
     """
     results = evaluate_rules(scenario or _course_scenario(log.test), log.printed, edition)
     checks = [result.with_explanation for result in results]
     if log.test == "create" and not any(check.evidence for check in checks):
-        # The course's rule gives its points to an empty log, but a pass needs evidence.
+        # The course's rule awards its points even for an empty log. We keep the points, but do not
+        # count the check as passed.
         reason = "The log has no create operations. The rule gives its points, but it is no pass."
         checks = [replace(c, passed=False, reason=reason) if c.passed else c for c in checks]
     return Section.of(checks)
 
 
 def with_causes(section: Section, log: CourseLog) -> Section:
-    """Return the section with printable texts, and with causes unless the log is too long."""
+    """Return a copy of `section` with the causes of lost points, and with invalid bytes escaped.
+
+    If the log is too long to analyse, the explanations are removed instead.
+    """
     if len(log.lines) > MAX_EXPLAINED:
         return Section.of([_printable(_without_explanation(check)) for check in section.checks])
     return Section.of([_printable(check) for check in explain_section(section, log).checks])
@@ -171,7 +181,13 @@ def with_causes(section: Section, log: CourseLog) -> Section:
 def without_points(
     checks: Iterable[Check], need: defects.Need, seen: str, causes: Sequence[str] = ()
 ) -> Section:
-    """Return the checks for a run whose log does not count."""
+    """Return `checks` with zero points each, for a run that cannot be graded from its log.
+
+    Args:
+        need: The requirement that the run did not meet, such as having a log.
+        seen: What happened instead, such as "there is no log".
+        causes: Further sentences for the explanation.
+    """
     rule = f"Points need {need.words}."
     defect = need.defect or defects.Defect("", capitalize(seen))
     cause = defect.cause(" ".join([f"{capitalize(seen)}.", *causes]), kind=need.kind)
@@ -227,7 +243,7 @@ def _grade(log_set: LogSet, rubric: Rubric, edition: EditionName) -> GradedLogSe
         counted=counted,
     )
     if log_set.kind is None or (log_set.scenario and log_set.scenario.name not in ASSIGNMENT_OF):
-        return replace(graded, maximum=graded.section.max)  # the user's scenario is the only test
+        return replace(graded, maximum=graded.section.max)  # The user's scenario is the only test.
     maxima = compute_maxima(edition, is_strict=rubric == "strict")
     return replace(graded, maximum=maxima[log_set.kind])
 
@@ -245,7 +261,7 @@ def _count_points(
 def _notes_on_unrestored_file(
     log_set: LogSet, test: str, section: Section, edition: EditionName
 ) -> Iterator[str]:
-    """Yield a note if the file as it was handed in has other points than its restored log."""
+    """Yield a note if the submitted file would get other points than the log recovered from it."""
     restored = log_set.logs.get(test)
     if isinstance(restored, RestoredLog):
         given = _count_points(log_set, test, "official", edition, restored.given)
@@ -261,7 +277,7 @@ def _without_explanation(check: Check) -> Check:
 
 
 def _printable(check: Check) -> Check:
-    """Return the check with texts that can be encoded."""
+    """Return a copy of the check in which bytes that are not valid UTF-8 are escaped."""
     evidence = [
         LogEvidence(line.line, line.tick, escape_undecoded(line.text)) for line in check.evidence
     ]
@@ -279,14 +295,14 @@ def _printable(check: Check) -> Check:
     return replace(check, reason=reason, evidence=tuple(evidence), explanation=lost)
 
 
-# --- a class --------------------------------------------------------------------------------------
+# --- Class summaries ------------------------------------------------------------------------------
 
-#: Number of parts into which the range of points is divided; full marks have another one.
+#: The number of histogram bins below full marks. Full marks have an additional bin.
 BINS = 9
 
 
 class LostCheckCount(NamedTuple):
-    """A check in which `sets` of `of` log sets lost points."""
+    """How many log sets lost points in one check: `sets` out of a total of `of`."""
 
     check: str
     title: str
@@ -295,7 +311,7 @@ class LostCheckCount(NamedTuple):
 
 
 class Bin(NamedTuple):
-    """The number of log sets that have from `low` to `high` points."""
+    """A histogram bin with the number of log sets that have `low` to `high` points, inclusive."""
 
     low: int
     high: int
@@ -303,10 +319,11 @@ class Bin(NamedTuple):
 
 
 class ClassSummary(NamedTuple):
-    """The points of a class in one rubric for one assignment.
+    """The points of a whole class for one assignment and one rubric.
 
-    totals: by log set.
-    lost: the checks that cost most log sets points come first.
+    Attributes:
+        totals: The total points of each log set.
+        lost: The checks in which points were lost, with the most often failed check first.
     """
 
     kind: Assignment
@@ -317,16 +334,16 @@ class ClassSummary(NamedTuple):
 
     @property
     def title(self) -> str:
-        """Assignment and rubric, for headings."""
+        """A heading that names the assignment and the rubric."""
         return f"{KIND_TITLES[self.kind]}, {self.rubric} rubric"
 
     @property
     def statistics(self) -> str:
-        """Mean, median and extremes in a sentence."""
+        """A sentence with the number of log sets and the mean, median and range of points."""
         return self.statistics_of("log sets")
 
     def statistics_of(self, things: str) -> str:
-        """Return that sentence, with a word for what was graded."""
+        """Return the `statistics` sentence, with the plural noun `things` instead of "log sets"."""
         full = sum(total >= self.max for total in self.totals)
         return (
             f"{len(self.totals)} {things}, {full} with full marks; mean {mean(self.totals):.1f} of "
@@ -336,12 +353,12 @@ class ClassSummary(NamedTuple):
 
     @property
     def figures(self) -> str:
-        """The name of `statistics` in release 0.8."""
+        """An alias of `statistics`, kept for compatibility with release 0.8."""
         return self.statistics
 
     @property
     def bins(self) -> list[Bin]:
-        """The distribution of points, from none to full marks."""
+        """A histogram of the total points, from zero to full marks."""
         edges = [round(self.max * part / BINS) for part in range(BINS + 1)]
         ranges = [*zip(edges, (edge - 1 for edge in edges[1:]), strict=False)]
         return [

@@ -1,7 +1,8 @@
-"""Reads a dbg.log of any size and with any bytes, and keeps the lines that decide its grade.
+"""Read a dbg.log of any size and content, and keep only the lines that affect its grade.
 
-A log with a hundred megabytes of debug output has about a thousand such lines.  They are searched
-in large blocks of bytes.  The other lines are counted, and the first few are kept as samples.
+A log may have a hundred megabytes of debug output, but only about a thousand relevant lines. For
+speed, we search large blocks of bytes for keywords instead of parsing every line. The other lines
+are counted, and the first few are kept as samples.
 """
 
 from collections.abc import Iterator
@@ -15,7 +16,7 @@ from ringscope.phrasing import pluralize
 
 _MEMBERSHIP_WORDS = (b"joined", b"removed")
 _STORE_WORDS = (b"operation", b"success", b"fail")
-#: Words in the other lines of the course's framework.
+#: Keywords of the remaining lines that the course's framework writes.
 _OTHER_WORDS = (
     b"] app",
     b"starting",
@@ -26,30 +27,35 @@ _OTHER_WORDS = (
     b"@@",
 )
 _KEPT_WORDS = (*_MEMBERSHIP_WORDS, *_STORE_WORDS, *_OTHER_WORDS)
-#: Letters that `grep -i` equates with s and i.
+#: Non-ASCII letters that `grep -i` treats as equal to "s" and "i".
 _FOLDED_TO_ASCII = ("ſ".encode(), "ı".encode())
 
 #: Size of the blocks that are read, in bytes.
 BLOCK = 1 << 20
-#: A longer line is cut, in bytes.
+#: The length in bytes at which a line is truncated.
 MAX_LINE = 1 << 20
-#: The most lines that are kept of a log, and bytes; a run of the course has about 1,000 lines.
+#: The maximum number of relevant lines in a log, and their maximum total size in bytes. A run of
+#: the course has about 1,000 such lines.
 MAX_LINES = 2_000_000
 MAX_BYTES = 256 << 20
-#: With more kept lines, repeated lines about members are dropped: all rules count them once.
+#: Once this many lines are kept, duplicate membership lines are dropped. All rules count them only
+#: once anyway.
 MANY_LINES = 20_000
-#: The number of other lines that are kept as samples, and their length in bytes.
+#: How many irrelevant lines are kept as samples, and the maximum length of each in bytes.
 SAMPLES = 3
 SAMPLE_LENGTH = 100
 
 
 class LogExcerpt(NamedTuple):
-    """The lines of a log that decide its grade.
+    """The lines of a log that affect its grade, with some statistics about the file.
 
-    printed: number of these before the first binary data, where `grep` stops printing; the official
-    rules know no others.
-    total, blank: number of all lines in the file, and of empty ones.
-    notes: peculiarities of the file, each the rest of a sentence that begins with its name.
+    Attributes:
+        printed: How many of `lines` come before the first binary data, where `grep` stops printing.
+            The official rules see only these lines.
+        total: The number of lines in the file.
+        blank: The number of empty lines in the file.
+        notes: Anything unusual about the file. Each note continues a sentence such as "the log
+            ...", for example "is empty".
     """
 
     lines: list[LogLine]
@@ -60,7 +66,10 @@ class LogExcerpt(NamedTuple):
 
 
 def read_log_file(file: BinaryIO) -> LogExcerpt:
-    """Read a log to its end; raises `IntakeError` if it is too large, and errors of `file`."""
+    """Read a whole log, and return the lines that affect its grade.
+
+    Raises `IntakeError` if there are too many such lines. Errors from reading `file` are passed on.
+    """
     reader = _Reader()
     while data := file.read(BLOCK):
         reader.feed(data)
@@ -70,18 +79,19 @@ def read_log_file(file: BinaryIO) -> LogExcerpt:
 class _Reader:
     def __init__(self) -> None:
         self._kept: list[LogLine] = []
-        self._texts: dict[str, str] = {}  # one string for all lines with the same text
-        self._ends: list[int] = []  # by kept line: offset in the file of the line after it
+        self._texts: dict[str, str] = {}  # Lets identical lines share one string.
+        self._ends: list[int] = []  # The file offset just after each kept line.
         self._kept_bytes = self._repeated = 0
         self._seen: set[bytes] = set()
-        self._last: tuple[LogLine, int] | None = None  # last line that is not empty, and its end
+        # The last non-empty line so far, and the file offset just after it.
+        self._last: tuple[LogLine, int] | None = None
         self._offset = self._count = self._tick = 0
-        self._line = b""  # beginning of a line that the next block continues
-        self._left_out = 0  # number of its bytes beyond `MAX_LINE`
+        self._line = b""  # The start of a line that continues in the next block.
+        self._left_out = 0  # How many bytes of that line were dropped because of `MAX_LINE`.
         self._peculiarities = _Peculiarities()
 
     def feed(self, data: bytes) -> None:
-        """Read the next bytes of the file."""
+        """Process the next block of the file, which may end in the middle of a line."""
         self._peculiarities.on_bytes(data, self._offset + len(self._line) + self._left_out)
         end = data.rfind(b"\n") + 1
         if end:
@@ -91,7 +101,7 @@ class _Reader:
         self._buffer(data[end:])
 
     def finish(self) -> LogExcerpt:
-        """Return the lines that were kept, after the last block."""
+        """Return the excerpt of the log. Call this after the last block has been fed."""
         if self._line:
             self._parse_block(self._line)
         if self._last is not None and self._kept[-1:] < [self._last[0]]:
@@ -111,7 +121,10 @@ class _Reader:
         self._left_out += max(0, len(data) - room)
 
     def _parse_block(self, block: bytes) -> None:
-        """Read complete lines; `_left_out` is about the first of them."""
+        """Keep the relevant lines of `block`, which must contain only complete lines.
+
+        `_left_out` must be the number of bytes that were cut from the first line.
+        """
         number, position = self._count, 0
         spans = _relevant_lines(block)
         if self._count == 0 and _is_magic(block[: block.find(b"\n")]):
@@ -145,7 +158,7 @@ class _Reader:
             )
 
     def _update_last(self, block: bytes) -> None:
-        """Keep the last line that is not empty: it shows where the run ended."""
+        """Remember the last non-empty line of `block`, because it shows where the run ended."""
         written = len(block.rstrip())
         if written:
             start = block.rfind(b"\n", 0, written) + 1
@@ -167,26 +180,28 @@ class _Reader:
 
 
 class _Peculiarities:
-    """Collects what is unusual in a log, for `LogExcerpt.notes`."""
+    """Collects anything unusual about a log file, such as its encoding, for `LogExcerpt.notes`."""
 
     def __init__(self) -> None:
-        self.first_nul: int | None = None  # offset in the file
+        self.first_nul: int | None = None  # The file offset of the first NUL byte.
         self._first_bytes = b""
-        self._not_utf8: int | None = None  # the number of the first such line
+        self._not_utf8: int | None = None  # The number of the first line with invalid UTF-8.
         self.blank = self._carriage_returns = self._cut_off = 0
         self._samples: list[str] = []
 
     def on_bytes(self, data: bytes, offset: int) -> None:
-        """Handle the next bytes of the file."""
+        """Look for a byte order mark and NUL bytes in `data`, which starts at `offset`."""
         self._first_bytes = self._first_bytes or data[:2]
         if self.first_nul is None and b"\0" in data:
             self.first_nul = offset + data.index(b"\0")
 
     def on_lines(self, block: bytes, before: int, kept: set[int], left_out: int) -> None:
-        """Handle complete lines.
+        """Count the unusual lines in a block of complete lines, and take samples of ignored lines.
 
-        before: number of lines before them; kept: offsets in `block` of the lines that are kept;
-        left_out: number of bytes cut from the first line.
+        Args:
+            before: The number of lines in the file before this block.
+            kept: The offsets in `block` of the lines that are kept for grading.
+            left_out: The number of bytes that were cut from the first line.
         """
         lines = block.removesuffix(b"\n").split(b"\n")
         self.blank += lines.count(b"") + lines.count(b"\r")
@@ -205,7 +220,13 @@ class _Peculiarities:
             position += len(line) + 1
 
     def notes(self, lines: int, kept: int, printed: int) -> Iterator[str]:
-        """Yield the notes.  lines: all; kept, printed: those for rules, and for official rules."""
+        """Yield a note about each unusual property of the file.
+
+        Args:
+            lines: The number of lines in the file.
+            kept: The number of lines that are relevant for grading.
+            printed: The number of relevant lines that the official rules can see.
+        """
         if not lines:
             yield "is empty"
         if self._first_bytes in (b"\xff\xfe", b"\xfe\xff"):
@@ -229,7 +250,7 @@ class _Peculiarities:
 
 
 def _relevant_lines(block: bytes) -> list[tuple[int, int]]:
-    """Return begin and end of each line with one of the words that rules search for."""
+    """Return the start and end offsets of each line that has a keyword of the grading rules."""
     lower = block.lower()
     words = _KEPT_WORDS if block.isascii() else (*_KEPT_WORDS, *_FOLDED_TO_ASCII)
     spans: dict[int, int] = {}
@@ -244,7 +265,7 @@ def _relevant_lines(block: bytes) -> list[tuple[int, int]]:
 
 
 def _tick_before(block: bytes, low: int, high: int, otherwise: int) -> int:
-    """Return the tick of the last line with one in `block[low:high]`, else `otherwise`."""
+    """Return the last tick that a line in `block[low:high]` states, or `otherwise` if none does."""
     while high > low:
         start = max(low, block.rfind(b"\n", low, high - 1) + 1)
         tick = tick_in(block[start : min(high, start + 800)].decode(errors="surrogateescape"))

@@ -1,4 +1,8 @@
-"""Finds out which of the course's scenarios each log in a folder is of, by its name and content."""
+"""Determine from its name and content which of the course's scenarios a log belongs to.
+
+Students name their logs in many ways, such as read.log, read/dbg.log, ann_read.log or dbg.2.log.
+The first two names are trusted. The others are only hints, which count if the content agrees.
+"""
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
@@ -21,54 +25,65 @@ from ringscope.scenario.course_driver import TEST_TICKS
 ASSIGNMENT_OF: Mapping[str, Assignment] = {
     name: kind for kind, tests in TESTS.items() for name in tests
 }
-#: A log does not show whether messages were lost.
+#: The scenarios in which one peer fails. Their logs cannot be distinguished by content, because a
+#: log does not show whether messages were lost.
 ONE_FAILURE = ("singlefailure", "msgdropsinglefailure")
 
 _ENDING = r"(?:\.log){1,2}(?:\.txt)?"
 _NAMED = re.compile(rf"({'|'.join(ASSIGNMENT_OF)}){_ENDING}")
 _PLAIN = re.compile(rf"dbg{_ENDING}")
 _NUMBERED = re.compile(rf"dbg[._-]?([0-4]){_ENDING}")
-#: By scenario: its spellings in the name of a file.
+#: For each scenario, a pattern for the ways in which file names spell it.
 _WORDS = {
     "msgdropsinglefailure": r"(single.?(failure)?.?)?(msg|message)?.?drop(.?single)?(.?failure)?",
     "singlefailure": r"single(.?fail(ure)?)?",
     "multifailure": r"multi(ple)?(.?fail(ure)?)?",
     **{test: test for test in TESTS["mp2"]},
 }
+#: The parts of a file name that identify neither a scenario nor a student.
 _FILLERS = r"(dbg|debug|log|txt|conf|out|output|run|test|copy|mp)([ ._-]?\d\d?(?!\d))?|\(\d+\)"
 
 
 class Guess(NamedTuple):
-    """The scenarios that the content of a log allows, the likeliest first; none: any."""
+    """The scenarios that a log may belong to, based on its content.
+
+    Attributes:
+        tests: The possible scenarios, most likely first. If this is empty, any scenario is
+            possible.
+        why: The reason for the guess, as part of a sentence.
+        is_store: Whether the log seems to come from the key-value store assignment.
+    """
 
     tests: tuple[str, ...] = ()
     why: str = ""
     is_store: bool = False
 
     def allows(self, test: str | None) -> bool:
-        """Return whether the log may be of `test`."""
+        """Return whether the log may belong to the scenario `test`, which is false for None."""
         return test is not None and (not self.tests or test in self.tests)
 
 
 class UnreadableLog(NamedTuple):
-    """Stands for a log, so that its grade reports the `problem`."""
+    """A placeholder for a log that cannot be read. Grading it reports `problem`."""
 
     problem: str
     size: int = 0
 
     def open(self) -> BinaryIO:
-        """Raise `IntakeError`."""
+        """Always raise `IntakeError`, with the reason why the log cannot be read."""
         raise IntakeError(self.problem)
 
 
 class FoundLog(NamedTuple):
-    """A run in the file at `path`.
+    """The log of one run, found in the file at `path`. A file may contain several runs.
 
-    test: its scenario, None if unknown.
-    rank: how plainly its path names `test`, 0: not at all.  Of two logs the higher one is graded.
-    run: its number, if the file has several.
-    folder: the one whose logs it is among, such as `ann` for ann/read/dbg.log.
-    origin: the input that it is from.
+    Attributes:
+        test: The name of the log's scenario, or None if it is unknown.
+        rank: How clearly the path names `test`, from 0 (not at all) to `NAMED`. A log with a higher
+            rank is preferred for grading.
+        run: The number of the run if the file has several, and otherwise 0.
+        folder: The folder that the log is grouped under, such as `ann` for ann/read/dbg.log.
+        origin: The submitted folder or file that the log comes from.
     """
 
     path: str
@@ -82,27 +97,35 @@ class FoundLog(NamedTuple):
 
     @property
     def name(self) -> str:
-        """What notes call it."""
+        """The name of the log in messages, such as "read.log" or "run 2 of dbg.log"."""
         return f"run {self.run} of {self.path}" if self.run else self.path
 
 
-#: Ranks of `ann_read.log` and `dbg.2.log`, of `read/dbg.log`, and of `read.log`.
+#: The values of `FoundLog.rank`: `HINTED` for ann_read.log or dbg.2.log, `IN_FOLDER` for
+#: read/dbg.log, and `NAMED` for read.log.
 HINTED, IN_FOLDER, NAMED = 1, 2, 3
 
 
 def has_log_name(path: str) -> bool:
-    """Return whether a file counts as a log whatever is in it."""
+    """Return whether the name alone marks a file as a log, like dbg.log or read.log."""
     return any(name.fullmatch(_base(path)) for name in (_NAMED, _PLAIN, _NUMBERED))
 
 
 def scenario_of_folder(path: str) -> str | None:
-    """Return the scenario of a log such as read/dbg.log, as `ringscope run` writes it."""
+    """Return the scenario for a path such as read/dbg.log, or None for any other form of path.
+
+    This is the layout that `ringscope run` writes.
+    """
     folder = _base(path.rpartition("/")[0])
     return folder if folder in ASSIGNMENT_OF and _PLAIN.fullmatch(_base(path)) else None
 
 
 def scenario_hinted_by_folder(path: str) -> str | None:
-    """Return the scenario of a log such as read_test/output.txt or read/read.log."""
+    """Return the scenario that a log's folder suggests, such as "read" for read_test/output.txt.
+
+    Returns None if the folder names no scenario, if the file names another scenario, or if either
+    name also seems to contain a student's name.
+    """
     folder = path.rpartition("/")[0]
     test = _scenario_in(folder)
     names_nothing_else = not owner_of(folder) and not owner_of(path)
@@ -110,7 +133,10 @@ def scenario_hinted_by_folder(path: str) -> str | None:
 
 
 def scenarios_in_names(paths: Iterable[str]) -> set[str]:
-    """Return the scenarios that the names of these logs state, as a word or a number."""
+    """Return the distinct scenarios that the paths of these logs name.
+
+    A numbered log such as dbg.2.log counts as a scenario too, and is represented by its file name.
+    """
     tests = (
         _base(path)
         if _NUMBERED.fullmatch(_base(path))
@@ -121,7 +147,10 @@ def scenarios_in_names(paths: Iterable[str]) -> set[str]:
 
 
 def owner_of(path: str) -> str:
-    """Return the name of a log without its scenario: `ann` for ann_read.log."""
+    """Return the part of a log's file name that may name a student, such as "ann" for ann_read.log.
+
+    The result is empty if the name has only a scenario and common words such as "dbg".
+    """
     rest = re.sub(_as_word("|".join([*_WORDS.values(), _FILLERS])), " ", _words(path))
     return "_".join(re.findall(r"[^\W_]+", re.sub(r"\(\d+\)", "", rest)))
 
@@ -129,16 +158,16 @@ def owner_of(path: str) -> str:
 def identify_logs(
     folder: str, files: Mapping[str, UserFile], by_folder: bool = True
 ) -> list[FoundLog]:
-    """Return the runs in the log files of one folder, each with its scenario.
+    """Split the log files of one folder into runs, and determine the scenario of each run.
 
-    by_folder: whether the name of its folder gives the scenario of a dbg.log.
+    If `by_folder` is true, a folder's name can determine the scenario, as in read/dbg.log.
     """
     found = [log for path in sorted(files) for log in _identify(path, files[path], by_folder)]
     return [log._replace(folder=folder) for log in _by_numbers(found)]
 
 
 def guess_scenario(file: UserFile) -> Guess:
-    """Return the scenarios that the content of a log allows."""
+    """Read a log, and return the scenarios that are consistent with its content."""
     try:
         with file.open() as stream:
             return _guess(parse_records(read_log_file(stream).lines))
@@ -152,7 +181,8 @@ def _guess(records: Records) -> Guess:
     for kind in ("update", "read", "delete"):
         if kind in kinds:
             return Guess((kind,), f"a client asks to {kind} keys", True)
-    # No peer fails in the create test, but the course's singlefailure.conf has creates, too.
+    # Check failures before creates. The course's singlefailure.conf has creates too, whereas no
+    # peer fails in the create test.
     failed = len({failure.peer for failure in failures})
     if failed > 1 or any(failure.group for failure in failures):
         return Guess(("multifailure",), f"{pluralize(failed, 'peer')} failed")
@@ -177,8 +207,8 @@ def _identify(path: str, file: UserFile, by_folder: bool) -> list[FoundLog]:
     except IntakeError as error:
         runs = [UnreadableLog(str(error))]
     except OSError:
-        runs = [file]  # its grade reports why
-    # The course's scripts, too, trust the name over the content.
+        runs = [file]  # Grading the log will report the error.
+    # Like the course's scripts, we trust an explicit name more than the content.
     if len(runs) == 1 and rank > HINTED:
         return [FoundLog(path, runs[0], named_test, rank)]
     found = []
@@ -204,7 +234,10 @@ def _scenario_in(path: str) -> str | None:
 
 
 def _by_numbers(found: Sequence[FoundLog]) -> list[FoundLog]:
-    """Identify logs such as dbg.2.log: counted from 0 as in the course, or from 1 if that fits."""
+    """Assign scenarios to numbered logs such as dbg.2.log, in the order of the course's tests.
+
+    The course counts from 0. We count from 1 instead if that matches the content of more logs.
+    """
     numbers = {log.path: int(n[1]) for log in found if (n := _NUMBERED.fullmatch(_base(log.path)))}
 
     def numbered(kind: Assignment, first: int) -> list[FoundLog]:
@@ -222,7 +255,11 @@ def _by_numbers(found: Sequence[FoundLog]) -> list[FoundLog]:
 
 
 def in_course_order(found: Sequence[FoundLog]) -> list[FoundLog]:
-    """Return a student's logs; of unnamed ones of MP1, the last with one failure lost messages."""
+    """Sort a student's logs by file name, and identify the log of the test with message loss.
+
+    The two MP1 tests with one failure cannot be distinguished by content. If no name distinguishes
+    them either and the series looks complete, the last such log is assumed to have message loss.
+    """
     logs = sorted(found, key=lambda log: (_base(log.path), log.path, log.run))
     single = [log for log in logs if log.test in ONE_FAILURE]
     is_complete = len(single) > sum(log.test == "multifailure" for log in logs) > 0
@@ -237,7 +274,7 @@ def _base(path: str) -> str:
 
 
 def _words(path: str) -> str:
-    """Return the name of a file in small letters, `read test` for ReadTest."""
+    """Return the file name in lower-case words, such as "read test" for ReadTest."""
     return _base(re.sub(r"(?<=[a-z])(?=[A-Z])", " ", path))
 
 

@@ -1,11 +1,12 @@
-"""Finds log sets in files, folders, archives and uploads, in one way for shell and server.
+"""Find the logs in files, folders, archives and uploads, and group them by student.
 
-A log set has the logs of one submission for one assignment, such as create.log, delete.log,
-read.log and update.log.  A folder or archive may contain those of a whole class.
+A log set contains the logs of one submission for one assignment, such as create.log, delete.log,
+read.log and update.log. A folder or archive may contain the sets of a whole class. The command line
+and the server both use these steps:
 
-1. Each input is searched for logs, and `Owners` says whose they are.
-2. What one student has in several folders or inputs is joined.
-3. `collect_evidence` decides which logs count.
+1. Search each input for logs. `Owners` determines which student each log belongs to.
+2. Merge the logs that one student has in several folders or inputs.
+3. Let `collect_evidence` decide which logs are graded.
 """
 
 import re
@@ -71,14 +72,19 @@ NO_LOGS = (
     "`ringscope grade-program` grades sources"
 )
 _OF_A_PROJECT = ("Makefile", ".cpp", ".py")
-#: A log that was printed, pasted into a document or photographed, such as read.log.pdf.
+#: Matches the name of a log that was printed, pasted into a document or photographed, such as
+#: read.log.pdf.
 _DOCUMENT = re.compile(r"(?i)(.*?)(\.log)?(\.txt)?\.(pdf|docx?|rtf|odt|pages|png|jpe?g|heic)")
-#: Stands for a missing log.
+#: The excerpt that is used in place of a missing log.
 NO_LOG = LogExcerpt([], 0, 0, 0, ())
 
 
 class LogClass(NamedTuple):
-    """Log sets.  `inventory`: the account of all else, if they are those of a class."""
+    """The log sets of a class of students, or of a single student.
+
+    `inventory` lists the unassigned files and missing students. It is None if the input does not
+    look like the submissions of a whole class.
+    """
 
     sets: list[LogSet]
     inventory: Inventory | None = None
@@ -86,25 +92,32 @@ class LogClass(NamedTuple):
 
     @classmethod
     def of(cls, parts: Sequence["LogClass"]) -> "LogClass":
-        """Return several as one, for programs of release 0.11; it joins nobody's logs."""
+        """Concatenate `parts`, without merging the logs of a student who is in several of them.
+
+        This is kept for compatibility with release 0.11.
+        """
         accounts = (part.inventory for part in parts if part.inventory)
         sets = [log_set for part in parts for log_set in part.sets]
         return cls(sets, reduce(Inventory.plus, accounts, Inventory()))
 
     def call_roll(self, roster: Roster | None) -> tuple[Inventory, list[Student]]:
-        """Return the account and the student of each set, for programs of release 0.11."""
+        """Match the students with `roster`, and return the inventory and the student of each set.
+
+        This is kept for compatibility with release 0.11.
+        """
         students = [log_set.student for log_set in self.sets]
         inventory, known = (self.inventory or Inventory()).with_roster(roster, students)
         return inventory, [known[student] for student in students]
 
 
 class _HandIn(NamedTuple):
-    """What a student has in the folder or file `path` of the input `origin`.
+    """The logs that one student submitted in the folder or file `path` of the input `origin`.
 
     Attributes:
-        unread: A sentence on each file that may hold logs, but could not be read.
-        has_archive: One of those is an archive, which may also hold better logs.
-        is_file: The user has named this one file, so other logs do not count as missing.
+        unread: A sentence about each file that may contain logs but could not be read.
+        has_archive: Whether one of those files is an archive, which may contain better logs.
+        is_file: Whether the user specified this single file. If so, the logs of other scenarios are
+            not considered missing.
     """
 
     origin: Path
@@ -123,20 +136,22 @@ def find_log_class(
     roster: Path | None = None,
     corrections: Path | None = None,
 ) -> LogClass:
-    """Return the log sets at `paths`; raises `IntakeError` if the roster cannot be read.
+    """Find the logs at `paths`, and group them into sets by student and assignment.
 
-    What cannot be graded is a `LogSet` with a problem, so that each submission has a result.
+    An input that cannot be graded becomes a `LogSet` with a `problem`, so that every submission
+    gets a result. Raises `IntakeError` if the roster cannot be read.
 
     Args:
         paths: Logs, folders or archives.
-        scenario: That of a single log, and of logs whose names and content allow it.
+        scenario: The scenario of a single log, or of logs whose names and content are consistent
+            with it.
         roster: The table of the enrolled students.
-        corrections: A further file that is no submission.
+        corrections: The staff's table of corrections. It is only excluded from the search.
     """
     finder = _Finder(scenario, read_roster(roster) if roster else None)
     tables = [*filter(None, (roster, corrections))]
     for path, only in group_inputs([paths] if isinstance(paths, Path) else paths, tables).items():
-        name = path.as_posix()  # reports take it apart at its slashes
+        name = path.as_posix()  # Reports split this name at forward slashes.
         try:
             if scenario is not None:
                 scenario_assignment(scenario)
@@ -153,7 +168,7 @@ def find_log_class(
 
 
 def find_log_sets(path: Path, scenario: Scenario | None = None) -> Iterator[LogSet]:
-    """Yield only the sets of `find_log_class`."""
+    """Yield the log sets in a file, folder or archive. This is a shortcut for `find_log_class`."""
     yield from find_log_class(path, scenario).sets
 
 
@@ -163,10 +178,10 @@ def uploaded_log_class(
     limits: ZipLimits | None = None,
     roster: Roster | None = None,
 ) -> LogClass:
-    """Return the log sets in uploaded files and archives, as `find_log_class` does.
+    """Find the logs in uploaded files and archives, and group them as `find_log_class` does.
 
-    files: by the name from the browser, which is never opened as a path.
-    Raises `IntakeError` for names and archives that could be harmful.
+    `files` maps each name sent by the browser to the stored file. The name is never opened as a
+    path. Raises `IntakeError` for names and archives that could be harmful.
     """
     finder, tree, label = _Finder(scenario, roster), uploaded_tree(files, limits), "upload"
     if len(files) == 1:
@@ -182,12 +197,12 @@ def uploaded_log_class(
 def uploaded_log_sets(
     files: Mapping[str, Path], scenario: Scenario | None = None, limits: ZipLimits | None = None
 ) -> list[LogSet]:
-    """Return only the sets of `uploaded_log_class`."""
+    """Return the log sets in uploaded files. This is a shortcut for `uploaded_log_class`."""
     return uploaded_log_class(files, scenario, limits).sets
 
 
 def log_sets_among(files: Mapping[str, UserFile]) -> list[LogSet]:
-    """Return the log sets in the files of one student of a class."""
+    """Return the log sets in one student's files, treating each as a whole assignment."""
     tree = FileTree({**files})
     logs = [log for found in _find_logs(tree, None).values() for log in found]
     unread = [*_unread(tree, ()).values()]
@@ -195,7 +210,10 @@ def log_sets_among(files: Mapping[str, UserFile]) -> list[LogSet]:
 
 
 def open_log(log_set: LogSet, test: str) -> tuple[CourseLog, LogExcerpt]:
-    """Read the log of `test`, an empty one if it is missing; raises `IntakeError`."""
+    """Read the log of the scenario `test`, and return it both parsed and as an excerpt.
+
+    A missing log is treated as empty. Raises `IntakeError` if the log cannot be read.
+    """
     try:
         excerpt = NO_LOG
         if test in log_set.logs:
@@ -225,7 +243,11 @@ def _notes_on_restoring(log: UserFile | None) -> tuple[str, ...]:
 
 
 def _only_file(tree: FileTree, name: str) -> UserFile | None:
-    """Return the file `name`, which `tree` was made of, unless it is an archive of other files."""
+    """Return the only file of a tree that was made from the input `name`.
+
+    Returns None if the input is an archive, unless it is just a compressed file such as
+    read.log.gz.
+    """
     if len(tree.files) != 1:
         return None
     [(path, file)] = tree.files.items()
@@ -237,7 +259,7 @@ def _join(folder: str, path: str) -> str:
 
 
 class _Finder:
-    """Collects what the students have handed in, one input after the other."""
+    """Collects the students' logs from several inputs, and then groups them into log sets."""
 
     def __init__(self, scenario: Scenario | None, roster: Roster | None) -> None:
         self._scenario, self._roster, self._index = scenario, roster, RosterIndex(roster)
@@ -263,7 +285,10 @@ class _Finder:
         return Student(name_owner(origin, name, self._index) or stem, "", "")
 
     def add_tree(self, origin: Path, files: FileTree, show: Callable[[str], str]) -> None:
-        """Add the students of a folder; `show` returns the name of a path in reports."""
+        """Add the logs of all students in `files`, the contents of a folder or archive.
+
+        `show` converts a path in the tree to the name that is shown in reports.
+        """
         tree = by_student(files)
         logs = _find_logs(tree, self._scenario)
         unread = _unread(tree, logs)
@@ -276,7 +301,8 @@ class _Finder:
             work = [path for path in owned[home] if path in logs]
             is_somebody = self._roster or student.platform or own_part(basename(home))
             if not (is_somebody or _can_be_one_students(logs, work)):
-                # Folders such as old and new are runs to compare, so each gets its own result.
+                # Folders such as "old" and "new" contain runs that the user wants to compare, so
+                # each gets its own result.
                 parts = {path: (Student(show(path), "", ""), [path]) for path in owned[home]}
             for folder, (who, paths) in parts.items():
                 found = [log for path in paths for log in logs.get(path, ())]
@@ -290,14 +316,14 @@ class _Finder:
                 self._hand_ins.append(_HandIn(origin, show(folder), who, *details))
         read = (log.path for path in logs if path not in owned[None] for log in logs[path])
         inventory = Inventory.of(tree, [*owners, *read])
-        # Beside sources, several folders with logs are the runs of one student.
+        # In a project with source files, several folders with logs are the runs of one student.
         is_project = any(path.endswith(_OF_A_PROJECT) for path in inventory.unassigned)
         names = {own_part(student.name) for student in owners.values()} - {""}
         if self._roster or tree.downloads or (len(names) > 1 and not is_project):
             self._inventory = (self._inventory or Inventory()).plus(inventory)
 
     def finish(self) -> LogClass:
-        """Return the sets of each student, from all inputs together."""
+        """Merge each student's logs from all inputs, and return the resulting log sets."""
         students = reconcile_inputs([
             (hand_in.origin, hand_in.student, ASSIGNMENT_OF.get(test or ""))
             for hand_in in self._hand_ins
@@ -321,10 +347,10 @@ class _Finder:
 def _build_sets(
     parts: Sequence[_HandIn], scenario: Scenario | None, is_course: bool
 ) -> list[LogSet]:
-    """Return the sets of one student.
+    """Return the log sets of one student, given the `parts` that the student submitted.
 
-    With a roster (`is_course`) or a platform, the grade is for the whole assignment, however few
-    logs there are.
+    If there is a roster (`is_course`) or the files come from a learning platform, the whole
+    assignment is graded, even if some logs are missing.
     """
     parts = sorted(parts, key=lambda part: (not part.logs, part.path))
     first = parts[0]
@@ -352,9 +378,10 @@ def _build_sets(
 
 
 def _unread(tree: FileTree, folders: Collection[str]) -> dict[str, str]:
-    """Return a sentence on each file that may hold logs but cannot be read.
+    """Return a sentence about each file that may contain logs but cannot be read.
 
-    The key is its path, or that of the `folders` with logs which its name points to.
+    The key is the file's path. If the file's name points to a student in `folders`, as ann_read.pdf
+    does to `ann`, the key is that student's folder instead.
     """
     unread = {
         path: f"{basename(path)} was not opened: {why}" for path, why in tree.problems.items()
@@ -371,7 +398,11 @@ def _unread(tree: FileTree, folders: Collection[str]) -> dict[str, str]:
 
 
 def _find_logs(tree: FileTree, scenario: Scenario | None) -> dict[str, list[FoundLog]]:
-    """Return the logs by their folder; a name in a file's name, as in ann_read.log, is a folder."""
+    """Return the logs in `tree`, grouped by folder.
+
+    If a folder has logs of several students, such as ann_read.log and bob_read.log, each student's
+    name is treated as a subfolder.
+    """
     by_folder = scenario is None
     logs: dict[str, list[FoundLog]] = {}
     for folder, all_files in _log_files(tree, by_folder).items():
@@ -381,12 +412,16 @@ def _find_logs(tree: FileTree, scenario: Scenario | None) -> dict[str, list[Foun
 
 
 def _log_files(tree: FileTree, by_folder: bool) -> dict[str, dict[str, UserFile]]:
-    """Return the logs of each folder; read/dbg.log belongs to the folder above, if `by_folder`."""
+    """Return the log files in `tree`, grouped by folder.
+
+    If `by_folder` is true, a file such as read/dbg.log is grouped under the parent of `read`.
+    """
     folders: dict[str, dict[str, UserFile]] = {}
     for path, file in tree.files.items():
         if has_log_name(path) or is_log(head_of(file, KIND_BYTES)):
             folder = parent_of(path)
-            is_packed_alone = has_log_name(ARCHIVE_ENDING.sub("", folder))  # read.log.zip
+            # For example, read.log.zip is a log that was compressed on its own.
+            is_packed_alone = has_log_name(ARCHIVE_ENDING.sub("", folder))
             if is_packed_alone or (by_folder and scenario_of_folder(path)):
                 folder = parent_of(folder)
             folders.setdefault(folder, {})[path] = file
@@ -401,11 +436,15 @@ def _log_files(tree: FileTree, by_folder: bool) -> dict[str, dict[str, UserFile]
 
 
 def _split_by_names(folder: str, files: dict[str, UserFile]) -> dict[str, dict[str, UserFile]]:
-    """Split a folder with ann_read.log and bob_read.log, unless its logs have the usual names."""
+    """Split a folder with files such as ann_read.log and bob_read.log into a subfolder per student.
+
+    The folder stays whole if its logs have the usual names or do not name at least two students.
+    """
     owners: dict[str, dict[str, UserFile]] = {}
     for path, file in files.items():
         owners.setdefault(f"{folder}/{owner_of(path)}".strip("/"), {})[path] = file
-    # Numbers beside different scenarios are dates rather than students.
+    # If the names have only numbers and each names another scenario, the numbers are probably dates
+    # and not student ids.
     has_names = any(map(str.isalpha, "".join(map(owner_of, files))))
     is_one = not has_names and len(scenarios_in_names(files)) == len(files)
     is_one |= len(scenarios_in_names(filter(has_log_name, files))) > 1
@@ -414,7 +453,10 @@ def _split_by_names(folder: str, files: dict[str, UserFile]) -> dict[str, dict[s
 
 
 def _can_be_one_students(logs: Mapping[str, Sequence[FoundLog]], folders: Sequence[str]) -> bool:
-    """Return whether no scenario is in two folders, apart from leftovers such as build/dbg.log."""
+    """Return whether the logs in `folders` could all belong to one student.
+
+    They could if no scenario appears in two folders. Leftovers such as build/dbg.log are ignored.
+    """
     outer = {*folders}
     found = [
         log
@@ -423,6 +465,8 @@ def _can_be_one_students(logs: Mapping[str, Sequence[FoundLog]], folders: Sequen
         if log.rank or not folder or outer.isdisjoint(upwards(parent_of(folder)))
     ]
     places = {(log.test, log.folder) for log in in_course_order(found)}
-    if count_names(folders) > 1:  # two students may have handed in different scenarios
+    # The folders seem to name different students, who may have submitted different scenarios. So
+    # compare whole assignments instead.
+    if count_names(folders) > 1:
         places = {(ASSIGNMENT_OF.get(test or ""), folder) for test, folder in places}
     return all(count == 1 for count in Counter(test for test, _ in places).values())

@@ -1,9 +1,11 @@
-"""Reconstructs the events of a run from the log of any program, so that the page can show it.
+"""Reconstruct the events of a run from a student's log, so that the dashboard can show it.
 
-The events contain only what the log proves.  If it does not show the start of a peer, this is the
-first line that the peer logs or that names it.  If it shows a removal without the join before it,
-the observer lists the member from the start.  Messages, heartbeats, suspicions and positions on the
-ring are in no log.
+The events contain only what the log proves, with two assumptions:
+
+- If the log has no start line for a peer, the peer starts at the first line that mentions it.
+- If a peer removes a member that it never added, the member is in its list from the start.
+
+A log contains no messages, heartbeats, suspicions or ring positions, so these are missing.
 """
 
 from collections import Counter, defaultdict
@@ -46,26 +48,29 @@ from ringscope.grader.logs.records import (
 from ringscope.intake import IntakeError
 from ringscope.phrasing import escape_undecoded, pluralize
 
-#: An operation without result is lost if its coordinator fails within this time, in ticks.  Later,
-#: the result is missing in the log.
+#: An operation without a result counts as lost if its coordinator fails within this many ticks.
+#: After a later failure, the result counts as missing from the log.
 _TIMEOUT = 10
-#: The most answers of replicas that are shown for one operation.
+#: The maximum number of replica answers that are shown for one operation.
 MAX_ANSWERS = 64
 #: The largest integer that browsers represent exactly.
 _MAX_INTEGER = 2**53 - 1
 
-#: Observer and member.
+#: A peer, and a member of that peer's list.
 Pair = tuple[int, int]
-#: Tick, coordinator and number of the operation that wrote a copy.
+#: The version of a copy: the tick, coordinator and number of the operation that wrote it.
 LoggedVersion = tuple[int, int, int]
-#: A version older than all written ones.
+#: A version that is older than every version written by an operation.
 _STALE: LoggedVersion = (0, 0, 0)
 
 
 class ReplayLimits(NamedTuple):
-    """The largest run that can be shown: peers, ticks, and lines with records.
+    """Limits on the size of a log that can be replayed in the dashboard.
 
-    work: steps to count members and copies in all ticks, of about 0.1 µs each.
+    Attributes:
+        records: The maximum number of lines about peers and operations.
+        work: The maximum estimated cost of counting members and copies in all ticks, in steps of
+            about 0.1 µs.
     """
 
     peers: int = 1_000
@@ -78,13 +83,15 @@ LIMITS = ReplayLimits()
 
 
 class LoggedRun(msgspec.Struct, frozen=True):
-    """A run reconstructed from a log, up to its last line.
+    """A run that was reconstructed from a log. It ends with the last line of the log.
 
-    events: in order; each tick ends with its `TickEnded`.
-    notes: what was assumed, reordered or left out, each the rest of a sentence that begins with the
-    name of the log.
-    lines: number of lines in the log; unread: of those that are neither empty nor records.
-    problem: why there are no events, in a sentence, else "".
+    Attributes:
+        events: The events in order. Each tick ends with a `TickEnded` event.
+        notes: What was assumed, reordered or left out. Each note continues a sentence that begins
+            with the name of the log.
+        lines: The number of lines in the log.
+        unread: The number of non-empty lines that could not be parsed.
+        problem: The reason why the run cannot be shown, or "" if it can.
     """
 
     name: str
@@ -101,7 +108,10 @@ class LoggedRun(msgspec.Struct, frozen=True):
 
 
 def logged_run(log_set: LogSet, test: str) -> LoggedRun:
-    """Return the run of one log in a set; raises nothing, errors become its `problem`."""
+    """Reconstruct a run from the log of the scenario `test` in `log_set`.
+
+    If the log is missing, unreadable or too large, the reason is in the `problem` of the result.
+    """
     name = escape_undecoded(f"{test} of {log_set.path}")
     if test not in log_set.logs:
         return LoggedRun(name, problem="there is no such log")
@@ -120,7 +130,7 @@ def logged_run(log_set: LogSet, test: str) -> LoggedRun:
 
 
 def reconstruct_run(log: CourseLog, name: str = "log", limits: ReplayLimits = LIMITS) -> LoggedRun:
-    """Return the run in a log; raises `IntakeError` if it exceeds `limits`."""
+    """Convert the records of a log into events, or raise `IntakeError` if it exceeds `limits`."""
     records = list(log.records)
     plausible = [record for record in records if _is_plausible(record, limits)]
     if len(plausible) > limits.records:
@@ -145,7 +155,7 @@ def reconstruct_run(log: CourseLog, name: str = "log", limits: ReplayLimits = LI
 
 
 def _is_plausible(record: Record, limits: ReplayLimits) -> bool:
-    """Return whether peers and tick of a record are within limits; garbled lines may have any."""
+    """Return whether the record's peer numbers and tick are in range, unlike in a garbled line."""
     named = UNNAMED < record.peer <= limits.peers and _member(record) <= limits.peers
     return named and record.tick < limits.ticks and _member(record) != UNNAMED
 
@@ -167,7 +177,7 @@ def _events(records: Iterable[Record], peers: "_Peers", store: "_Store") -> Iter
 
 
 def _merge_neighbours(events: Iterator[AnyEvent]) -> Iterator[AnyEvent]:
-    """Merge consecutive joins into one event, and removals, as in the events of a simulated run."""
+    """Merge consecutive joins, and consecutive removals, into one event as in a simulated run."""
     for event_type, group in groupby(events, key=type):
         if event_type is MembersJoined or event_type is MembersRemoved:
             changes = [one for one in group if isinstance(one, MembersJoined | MembersRemoved)]
@@ -181,7 +191,7 @@ def _merge_neighbours(events: Iterator[AnyEvent]) -> Iterator[AnyEvent]:
 
 
 def _estimate_work(events: Sequence[AnyEvent], size: int) -> int:
-    """Return an estimate for `ReplayLimits.work`."""
+    """Estimate the cost of replaying `events` for `size` peers, in units of `ReplayLimits.work`."""
     kinds = Counter(map(type, events))
     keys = len({event.key for event in events if isinstance(event, CopyStored)})
     ticks = kinds[TickEnded]
@@ -189,7 +199,7 @@ def _estimate_work(events: Sequence[AnyEvent], size: int) -> int:
     return lists + (ticks + kinds[PeerStarted] + kinds[PeerFailed]) * keys
 
 
-# --- notes ----------------------------------------------------------------------------------------
+# --- Notes ----------------------------------------------------------------------------------------
 
 
 def _ordering_notes(records: Sequence[Record], plausible: Sequence[Record]) -> Iterator[str]:
@@ -222,18 +232,19 @@ def _assumption_notes(peers: "_Peers", store: "_Store", size: int) -> Iterator[s
         yield f"has no result of {operations}; the replay leaves them open"
 
 
-# --- peers ----------------------------------------------------------------------------------------
+# --- Peers ----------------------------------------------------------------------------------------
 
 
 class _Peers:
-    """Turns records into events about starts, failures and leaves of peers, and member lists."""
+    """Converts log records into events about member lists, and about peers that start or stop."""
 
     def __init__(self, records: Iterable[Record]) -> None:
         self.lines_after_failure = 0
         self.failed: set[int] = set()
         self._running: set[int] = set()
-        self._starts_group: dict[tuple[int, int], bool] = {}  # by peer and tick
-        self._assumed: dict[int, list[Pair]] = defaultdict(list)  # assumed joins, by peer
+        self._starts_group: dict[tuple[int, int], bool] = {}  # The key is (peer, tick).
+        # For each peer, the joins involving it that are assumed because only a removal is logged.
+        self._assumed: dict[int, list[Pair]] = defaultdict(list)
         joined: set[Pair] = set()
         assumed: dict[Pair, None] = {}
         for record in records:
@@ -251,7 +262,7 @@ class _Peers:
                 self._assumed[peer].append(pair)
 
     def events(self, record: Record) -> Iterator[AnyEvent]:
-        """Yield the events that follow from a record."""
+        """Yield the membership events that `record` implies, and update which peers are running."""
         if isinstance(record, CreatedRecord):
             return
         yield from self._start_named(record)
@@ -269,7 +280,10 @@ class _Peers:
             yield PeerLeaving(record.tick, record.peer)
 
     def _start_named(self, record: Record) -> Iterator[AnyEvent]:
-        """Start the peers in a record that are not running; failed ones need a restart."""
+        """Start the peers that `record` mentions, unless they are already running.
+
+        A failed peer only restarts if it logs a start or adds itself to its member list.
+        """
         peer, member = record.peer, _member(record)
         is_restart = isinstance(record, StartedRecord) or (
             isinstance(record, JoinedRecord) and member == peer
@@ -288,16 +302,20 @@ class _Peers:
                 yield MembersJoined(tick, (observer,), (member,))
 
 
-# --- operations and copies ------------------------------------------------------------------------
+# --- Operations and copies ------------------------------------------------------------------------
 
 
 class _RequestState:
-    """The state of a request while its records are read.  `number`: its transaction number."""
+    """The progress of one client request while a log is converted into events.
+
+    `number` is the unique transaction number that the request has in the events.
+    """
 
     def __init__(self, request: LoggedRequest) -> None:
         self.operation = request.operation
         self.number = 0
-        #: The replies with its first transaction number; later ones are copies by stabilisation.
+        #: The replies with the same transaction number or tick as the first reply. Any others are
+        #: copies made by stabilisation.
         self.replies = [
             reply
             for reply in request.replies
@@ -310,16 +328,16 @@ class _RequestState:
 
     @property
     def transaction(self) -> int:
-        """The transaction number in its first answer, 0 if there is none that can be used."""
+        """The transaction number in the first reply or result, or 0 if it is not usable."""
         first = [*self.replies, *filter(None, [self.result])][:1]
         logged = first[0].transaction if first else None
         return logged if logged is not None and 0 < logged <= _MAX_INTEGER else 0
 
 
 class _Store:
-    """Turns records into events about operations and copies.
+    """Converts log records into events about client operations and the replicas' copies.
 
-    Copies that stabilisation drops are in no log.
+    A log does not show when stabilisation drops a copy, so there is no event at that moment.
     """
 
     def __init__(self, records: Sequence[Record], conditions: RunConditions) -> None:
@@ -329,19 +347,22 @@ class _Store:
             [record for record in records if isinstance(record, ResultRecord)],
         )
         self._all = [_RequestState(request) for request in requests.all]
-        self._by_line: dict[int, _RequestState] = {}  # by line number of its records
+        # The request that each line number belongs to.
+        self._by_line: dict[int, _RequestState] = {}
         for one in self._all:
             for record in (one.operation, *one.replies, *filter(None, [one.result])):
                 self._by_line[record.line.number] = one
         self._assign_numbers()
-        # Those without a result, by coordinator.
+        # For each coordinator, the started requests that have no result in the log.
         self._open: dict[int, list[_RequestState]] = defaultdict(list)
         self._lost = 0
-        self._newest: dict[str, tuple[LoggedVersion, str | None]] = {}  # by key, with its value
-        self._held: dict[int, dict[str, LoggedVersion]] = defaultdict(dict)  # by peer and key
+        # The newest version and value of each key.
+        self._newest: dict[str, tuple[LoggedVersion, str | None]] = {}
+        # `_held[peer][key]` is the version of the copy that the peer has.
+        self._held: dict[int, dict[str, LoggedVersion]] = defaultdict(dict)
 
     def _assign_numbers(self) -> None:
-        """Give each operation its transaction number; if it is taken or missing, a free one."""
+        """Give each request a unique transaction number, keeping the logged number if possible."""
         taken: set[int] = set()
         for one in self._all:
             if one.transaction not in taken:
@@ -357,11 +378,11 @@ class _Store:
 
     @property
     def unanswered(self) -> int:
-        """The number of operations without result whose coordinator did not fail."""
+        """The number of operations that have no result and were not lost with their coordinator."""
         return sum(one.result is None for one in self._all) - self._lost
 
     def on_operation(self, record: OperationRecord) -> Iterator[AnyEvent]:
-        """Yield the start of an operation."""
+        """Yield the `OperationStarted` event for a client's request."""
         one = self._by_line[record.line.number]
         if one.result is None:
             self._open[record.peer].append(one)
@@ -372,7 +393,10 @@ class _Store:
         )  # fmt: skip
 
     def on_result(self, record: ResultRecord, was_up: bool) -> Iterator[AnyEvent]:
-        """Yield the events of a result; `was_up`: whether its peer had not failed."""
+        """Yield the events for the result line of a replica or a coordinator.
+
+        `was_up` is false if the peer logged the line after it failed. No copy changes in that case.
+        """
         one = self._by_line.get(record.line.number)
         if one is not None and record.role == "server":
             one.answer_count += 1
@@ -389,7 +413,7 @@ class _Store:
             yield from self._copy(record, one)
 
     def on_failure(self, peer: int, tick: int) -> Iterator[AnyEvent]:
-        """Remove the copies of a failed peer; yield the ends of the operations that are lost."""
+        """Forget the copies of a failed peer, and end its recent unanswered operations as lost."""
         self._held.pop(peer, None)
         for one in self._open.pop(peer, ()):
             if tick - one.operation.tick <= _TIMEOUT:
@@ -407,7 +431,7 @@ class _Store:
         )  # fmt: skip
 
     def _copy(self, reply: ResultRecord, one: _RequestState | None) -> Iterator[AnyEvent]:
-        """Yield the change of a replica's copy that follows from its reply."""
+        """Yield an event if `reply` shows that the replica stored, changed or dropped a copy."""
         held = self._held[reply.peer]
         if reply.ok and reply.kind != "read":
             value = None if reply.kind == "delete" else reply.value or ""
@@ -417,7 +441,8 @@ class _Store:
             if version >= self._newest.get(reply.key, (_STALE, None))[0]:
                 self._newest[reply.key] = version, value
             yield self._stored(reply, value, version, "stabilisation" if one is None else "write")
-        elif reply.ok:  # it holds the key, although the log does not show when it got it
+        # A successful read proves that the replica has the key, even if no line stored it.
+        elif reply.ok:
             value = reply.value or ""
             version = self._version_of(reply.key, value)
             self._newest.setdefault(reply.key, (version, value))

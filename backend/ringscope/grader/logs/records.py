@@ -1,11 +1,12 @@
-"""Parses the lines of a dbg.log of any C++ solution into records.
+"""Parse the lines of a dbg.log from any C++ solution into records.
 
-The format is that of the course's framework.  Spaces, capitals, ports, short addresses (`4:0`),
-control characters at the end of a line, and a missing head or time in the text may differ.  Other
-lines (debug output, truncated or mixed-up ones) are counted, and the first few are kept.  No input
-is an error, and the time for a line is proportional to its length.
+The format is that of the course's framework. The parser tolerates differences in spaces, case and
+ports, short addresses such as `4:0`, control characters at the end of a line, and a missing
+`address [tick]` prefix or time. Other lines, such as debug output or truncated lines, are counted,
+and the first few are kept. No input raises an error, and parsing takes linear time.
 
-Peers are numbers: the four bytes of an address, lowest first, printed signed or unsigned.
+A peer is identified by a number, which consists of the four bytes of its address, lowest first. The
+bytes may be printed signed or unsigned.
 """
 
 import re
@@ -21,18 +22,19 @@ from ringscope.events import OperationKind
 from ringscope.exports.debug_log import MAGIC, LogLine
 from ringscope.phrasing import join_words, verb
 
-#: The peer of a line without an address.  The first record of a log has none.
+#: The peer number for a line without an address, such as the first record of a log.
 UNNAMED = 0
-#: The most lines without a record that `Records` keeps.
+#: How many unrecognised lines `Records` keeps as samples.
 SAMPLES = 5
 
 
 class Record(msgspec.Struct, frozen=True, gc=False):
-    """A parsed line.
+    """The base class for a parsed line of a dbg.log.
 
-    line: number and text in the file.  Its tick is the one in brackets or, without one, in the
-    text.
-    peer: the peer that logged it.
+    Attributes:
+        line: The line's number, tick and text. The tick is taken from the brackets at the start of
+            the line, or from the message if there are no brackets.
+        peer: The peer that logged the line.
     """
 
     line: LogLine
@@ -40,46 +42,53 @@ class Record(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def tick(self) -> int:
-        """Tick in which the line was logged."""
+        """The tick in which the line was logged."""
         return self.line.tick
 
 
 class CreatedRecord(Record, frozen=True, gc=False):
-    """`APP`: the framework created a peer.  `store`: the line is that of MP2."""
+    """An `APP` line, which the framework logs when it creates a peer.
+
+    `store` is true if the line is `APP MP2`, which comes from the key-value store assignment.
+    """
 
     store: bool
 
 
 class StartedRecord(Record, frozen=True, gc=False):
-    """`peer` started.  `starts_group`: it is the introducer; the others ask it to join."""
+    """`peer` started. `starts_group` is true for the introducer, and false for joining peers."""
 
     starts_group: bool
 
 
 class JoinedRecord(Record, frozen=True, gc=False):
-    """`peer` added `member` to its list."""
+    """`peer` added `member` to its member list."""
 
     member: int
 
 
 class RemovedRecord(Record, frozen=True, gc=False):
-    """`peer` removed `member` from its list."""
+    """`peer` removed `member` from its member list."""
 
     member: int
 
 
 class FailedRecord(Record, frozen=True, gc=False):
-    """`peer` crashed.  `group`: the spelling is that of the scenario where half of them fail."""
+    """`peer` crashed.
+
+    `group` is true if the line has a space before the "=". The course's framework writes it that
+    way only in the scenario in which half of the peers fail.
+    """
 
     group: bool
 
 
 class LeftRecord(Record, frozen=True, gc=False):
-    """`peer` announced that it leaves; only Ringscope logs this."""
+    """`peer` announced that it is leaving the group. Only Ringscope writes this line."""
 
 
 class OperationRecord(Record, frozen=True, gc=False):
-    """A client operation, sent to the coordinator `peer`.  `value`: None if the line has none."""
+    """A client sent an operation to the coordinator `peer`. `value` is None if none is logged."""
 
     kind: OperationKind
     key: str
@@ -87,9 +96,9 @@ class OperationRecord(Record, frozen=True, gc=False):
 
 
 class ResultRecord(Record, frozen=True, gc=False):
-    """The result of an operation at a replica (`server`) or at its coordinator.
+    """The result of an operation, logged by a replica (role "server") or by the coordinator.
 
-    transaction, value: None if the line has none.
+    `transaction` and `value` are None if the line does not contain them.
     """
 
     role: Literal["server", "coordinator"]
@@ -101,7 +110,7 @@ class ResultRecord(Record, frozen=True, gc=False):
 
 
 class TimeRecord(Record, frozen=True, gc=False):
-    """`@@time=500`: the time that peer 1 logs, so it ran until then."""
+    """A line such as `@@time=500`, which peer 1 logs. It proves that the run reached that tick."""
 
     time: int
 
@@ -128,12 +137,14 @@ R = TypeVar("R", bound=Record)
 
 
 class Records:
-    """The records of a log by type, each in the order of the file.
+    """The parsed records of a log, grouped by type and kept in file order.
 
-    lines: number of lines in the log.
-    unknown: number of lines that are neither records nor empty; samples: the first of them.
-    magic: whether the first line is `131`, as the course's logger writes it.
-    last: the last line that is not empty, None if there is none.
+    Attributes:
+        lines: The number of lines that were added.
+        unknown: The number of non-empty lines that could not be parsed.
+        samples: The first few of those lines.
+        magic: Whether the first line is `131`, which the course's logger always writes.
+        last: The last non-empty line, or None if there is none.
     """
 
     def __init__(self) -> None:
@@ -145,7 +156,7 @@ class Records:
         self._by_type: dict[type, list[Record]] = {}
 
     def add(self, line: LogLine) -> None:
-        """Parse the next line."""
+        """Parse the next line of the log, and store its record or count it as unknown."""
         self.lines += 1
         record = parse_line(line)
         if record is not None:
@@ -170,12 +181,12 @@ class Records:
 
     @property
     def last_tick(self) -> int:
-        """The tick of the last line, 0 for an empty log."""
+        """The tick of the last non-empty line, or 0 for an empty log."""
         return self.last.tick if self.last is not None else 0
 
 
 def parse_records(lines: Iterable[LogLine]) -> Records:
-    """Return the records of a log; `lines` may be a stream of any length."""
+    """Parse the lines of a log into records. `lines` may be an iterator of any length."""
     records = Records()
     for line in lines:
         records.add(line)
@@ -205,12 +216,12 @@ _RESULT = re.compile(
     _I,
 )
 _RESULT_VALUE = re.compile(r",\s*value\s*=", _I)
-#: Characters around a key or value that are not part of it.
+#: The characters that are stripped from both ends of a key or value.
 _TRIM = "".join(map(chr, range(33))) + "\x7f"
 
 
 def parse_line(line: LogLine) -> AnyRecord | None:
-    """Return the record in a line, None if there is none."""
+    """Parse one line of a dbg.log into a record, or return None if the line is not recognised."""
     head = _HEAD.match(line.text)
     if head is None:
         return None
@@ -226,7 +237,10 @@ def parse_line(line: LogLine) -> AnyRecord | None:
 
 @lru_cache(maxsize=65_536)
 def parse_address(address: str | None) -> int:
-    """Return the peer with an address, long or short, with or without port; None: `UNNAMED`."""
+    """Return the peer number for an address such as `4.0.0.0:0`, `4.0.0.0` or `4:0`.
+
+    Returns `UNNAMED` if `address` is None.
+    """
     if address is None:
         return UNNAMED
     host, _, _ = address.partition(":")
@@ -257,7 +271,7 @@ def _parse_member(
 
 def _parse_app(line: LogLine, peer: int, message: str) -> CreatedRecord | None:
     found = _APP.match(message)
-    # The first record of a log has no address.  It is that of peer 1, which is created first.
+    # The first record of a log has no address. It belongs to peer 1, which is created first.
     return found and CreatedRecord(line, peer or 1, found[1] is not None)
 
 
@@ -331,11 +345,14 @@ _PARSERS: dict[str, Callable[[LogLine, int, str], AnyRecord | None]] = {
 }
 
 
-# --- records and lines in a sentence --------------------------------------------------------------
+# --- Formatting of lines in messages --------------------------------------------------------------
 
 
 def at_lines(evidence: Iterable[Record | LogLine], most: int = 4) -> str:
-    """Return ` (line 12)`, ` (lines 12 and 14)`, or an empty text if there is no evidence."""
+    """Format the line numbers of `evidence` for a message, such as " (lines 12 and 14)".
+
+    A list of more than `most` numbers is shortened. Returns "" if there is no evidence.
+    """
     numbers = sorted({(one.line if isinstance(one, Record) else one).number for one in evidence})
     if not numbers:
         return ""
@@ -343,6 +360,6 @@ def at_lines(evidence: Iterable[Record | LogLine], most: int = 4) -> str:
 
 
 def quote_line(line: LogLine) -> str:
-    """Return the text of a line without its head, quoted, in at most 80 characters."""
+    """Return a line's message in quotes, without the address and tick, cut to 80 characters."""
     text = line.text.strip().partition("] ")[2] or line.text.strip()
     return repr(text if len(text) <= 80 else text[:79] + "…")

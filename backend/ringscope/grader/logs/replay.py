@@ -1,4 +1,4 @@
-"""Snapshots and history of a run that was reconstructed from a log."""
+"""Compute snapshots and the history of a run that was reconstructed from a log."""
 
 from bisect import bisect_right
 from collections.abc import Callable, Sequence
@@ -33,28 +33,30 @@ from ringscope.simulation.snapshot import (
     Unknown,
 )
 
-#: Events between two calls of `yield_now`.
+#: The number of events between two calls of `yield_now`.
 _YIELD_INTERVAL = 100
-#: Events between two checkpoints, from which snapshots are computed.
+#: The minimum number of events between two checkpoints. A snapshot starts from the previous one.
 _CHECKPOINT_INTERVAL = 4_000
-#: Descriptions of outcomes; a log does not show why an operation failed.
+#: The wording of outcomes in the history. A log does not show why an operation failed.
 _OUTCOME_TEXTS = {"failure": "fails", "lost": "is lost: its coordinator went down"}
-#: Parts of a snapshot that are in no log.
+#: The parts of a snapshot that cannot be reconstructed from a log.
 UNKNOWN: tuple[Unknown, ...] = ("messages", "ages", "positions", "keys")
 
 
 class Replay:
-    """A reconstructed run that can be shown after any of its ticks.
+    """A run reconstructed from a log, with its history and a snapshot for any tick.
 
-    yield_now: called often while the events are read, so that a server can answer other requests.
+    The constructor processes all events. It calls `yield_now` regularly, so that a server can
+    answer other requests in the meantime.
     """
 
     def __init__(self, run: LoggedRun, yield_now: Callable[[], None] = lambda: None) -> None:
         self.run = run
         history = HistoryBuilder(Placement(run.replicas), outcome_texts=_OUTCOME_TEXTS)
         state = _ClusterState(run.peers)
-        self._begins = [0]  # by tick: index of its first event
-        self._checkpoints = [(0, state.copy())]  # number of ticks, and the state after them
+        self._begins = [0]  # The index of the first event of each tick.
+        # Each checkpoint is a number of ticks and the state after that many ticks.
+        self._checkpoints = [(0, state.copy())]
         for number, event in enumerate(run.events, start=1):
             history.on_event(event)
             state.on_event(event)
@@ -67,7 +69,7 @@ class Replay:
         self.history: History = history.full()
 
     def snapshot(self, tick: int) -> Snapshot:
-        """Return the state after `tick` ticks, from 0 to the number of the run's ticks."""
+        """Return the state after the first `tick` ticks, where 0 <= `tick` <= `run.ticks`."""
         index = bisect_right(self._checkpoints, tick, key=lambda checkpoint: checkpoint[0]) - 1
         begin, state = self._checkpoints[index]
         state = state.copy()
@@ -86,15 +88,19 @@ class _Key(NamedTuple):
 
 
 class _ClusterState:
-    """Peers, member lists and keys, built from events; at first all `size` peers are waiting."""
+    """The state of the peers, member lists and keys, as updated by events.
+
+    All `size` peers begin in the state "waiting".
+    """
 
     def __init__(self, size: int) -> None:
         self.size = size
-        self._listed = np.zeros((size, size), bool)  # row = observer, column = member
+        # The element at [i, j] is true if peer i + 1 has peer j + 1 in its member list.
+        self._listed = np.zeros((size, size), bool)
         self._states: list[PeerState] = ["waiting"] * size
         self._since = [0] * size
         self._keys: dict[str, _Key] = {}
-        self._held: list[set[str]] = [set() for _ in range(size)]  # by peer
+        self._held: list[set[str]] = [set() for _ in range(size)]  # The keys that each peer has.
 
     def copy(self) -> "_ClusterState":
         """Return an independent copy."""
@@ -107,7 +113,7 @@ class _ClusterState:
         return other
 
     def on_event(self, event: AnyEvent) -> None:
-        """Handle `event`."""
+        """Update the peers, member lists and keys according to `event`."""
         match event:
             case PeerStarted(tick, peer, starts_group):
                 self._set_state(peer, "member" if starts_group else "joining", tick)
@@ -139,7 +145,7 @@ class _ClusterState:
         self._since[peer - 1] = tick
 
     def _become_member(self, peer: int) -> None:
-        """Make a joining peer a member, since it did what only members do."""
+        """Mark `peer` as a member if it is still joining. Call this when it acts as a member."""
         if self._states[peer - 1] == "joining":
             self._states[peer - 1] = "member"
 
@@ -154,16 +160,16 @@ class _ClusterState:
         self._keys[event.key] = known
 
     def _without(self, key: str, peer: int) -> _Key:
-        """Return the key without the copy of `peer`."""
+        """Return the state of `key` without the copy of `peer`, and remove the key from `_held`."""
         self._held[peer - 1].discard(key)
         known = self._keys.get(key, _Key())
         holders = tuple(holder for holder in known.holders if holder[0] != peer)
         return known._replace(holders=holders)
 
-    # --- snapshots --------------------------------------------------------------------------------
+    # --- Snapshots --------------------------------------------------------------------------------
 
     def snapshot(self, tick: int) -> Snapshot:
-        """Return the snapshot of this state, which is that after `tick` ticks."""
+        """Return the current state as a `Snapshot` that is labelled with `tick`."""
         keys = sorted(key for key, known in self._keys.items() if known.value is not None)
         shown = [self._view(key, index / len(keys)) for index, key in enumerate(keys[:KEYS_SHOWN])]
         return Snapshot(
