@@ -23,14 +23,14 @@ def grade_at_once(scenarios: Sequence[Scenario], seed: int) -> Report:
 
     The result equals that of `grade_seed`. Use this only for peers that run in another process.
     """
-    is_given_up = Event()
+    cancelled = Event()
 
-    def check() -> None:
-        if is_given_up.is_set():
+    def raise_if_cancelled() -> None:
+        if cancelled.is_set():
             raise CancelledError
 
     with deferred_gc(), ThreadPoolExecutor(_THREADS) as threads:
         try:
-            return grade_seed(scenarios, seed, threads.map, check)
+            return grade_seed(scenarios, seed, threads.map, raise_if_cancelled)
         finally:  # Cancel the remaining runs after an error or Ctrl-C.
-            is_given_up.set()
+            cancelled.set()

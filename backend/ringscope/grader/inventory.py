@@ -55,14 +55,14 @@ class Inventory(msgspec.Struct, frozen=True):
             from each student to the same student with the details from the roster.
         """
         if roster is None:
-            return self, {one: one for one in students}
+            return self, {student: student for student in students}
         known, missing, unknown, left = call_roll(roster, students)
         missing = [*map(blank_unprintable, missing)]
         return replace(self, missing=missing, unknown=unknown, left=left), known
 
     def without(self, settled: Collection[str]) -> "Inventory":
         """Return a copy whose `unknown` list omits the students that staff have dealt with."""
-        return replace(self, unknown=[one for one in self.unknown if one not in settled])
+        return replace(self, unknown=[name for name in self.unknown if name not in settled])
 
     @property
     def is_notable(self) -> bool:

@@ -27,14 +27,14 @@ def compute_maxima(
         is_strict: Whether to count the points of the strict rubric instead of the official one.
     """
 
-    def compute_worth(test: str) -> int:
+    def max_points_of(test: str) -> int:
         if is_strict:
             return grade_strict(CourseLog(test, [])).max
         results = evaluate_rules(load_scenario(shipped()[test]), [], edition)
         return sum(result.with_explanation.max for result in results)
 
     return {
-        kind: sum(map(compute_worth, names if tests is None or tests.official else ()))
+        kind: sum(map(max_points_of, names if tests is None or tests.official else ()))
         + sum(test.points for test in (tests.test if tests else ()) if test.assignment == kind)
         for kind, names in TESTS.items()
     }

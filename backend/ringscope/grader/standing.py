@@ -85,19 +85,25 @@ class Standing(msgspec.Struct, frozen=True):
     @property
     def heading(self) -> str:
         """A one-line summary of the total points and the points in each scenario."""
-        points, most = (
+        points, maximum = (
             sum(getattr(s, field) for s in self.scenarios) for field in ("points", "max")
         )
-        each = ", ".join(f"{one.name} {one.points}/{one.max}" for one in self.scenarios)
+        details = ", ".join(
+            f"{scenario.name} {scenario.points}/{scenario.max}" for scenario in self.scenarios
+        )
         if self.next and self.next.kind == "start":
-            return f"{self.source} is at its beginning ({each})."
+            return f"{self.source} is at its beginning ({details})."
         if self.next and self.next.kind == "build":
-            return f"{self.source} would earn {points} of {most} points, but for this ({each})."
+            return (
+                f"{self.source} would earn {points} of {maximum} points, but for this ({details})."
+            )
         if self.next and self.next.kind == "stop":
-            return f"{self.source} earns {points} of {most} points until it is stopped ({each})."
+            return (
+                f"{self.source} earns {points} of {maximum} points until it is stopped ({details})."
+            )
         is_provisional = self.confirmation and self.confirmation.state == "pending"
         ending = " This is provisional." if is_provisional and not self.next else ""
-        return f"{self.source} earns {points} of {most} points ({each}).{ending}"
+        return f"{self.source} earns {points} of {maximum} points ({details}).{ending}"
 
     def lines(self) -> Iterator[str]:
         """Yield the heading and the advice, as lines of text."""
@@ -147,7 +153,7 @@ def standing_of(code: NodeCode, membership: str | None = None, remembers: bool =
     Raises:
         ScenarioError: None of the course's scenarios applies to the code.
     """
-    scenarios = [one.scenario for one in RunName(code, membership=membership).course_tests()]
+    scenarios = [run.scenario for run in RunName(code, membership=membership).course_tests()]
     first, seed = scenarios[0], scenarios[0].seed
     if needs_confirmation(first):
         code.prepare()
@@ -178,8 +184,8 @@ def with_named_branch(standing: Standing, scenarios: Sequence[Scenario]) -> Stan
     shown = next((scenario for scenario in scenarios if scenario.name == standing.scenario), None)
     if shown is None or standing.next is None or standing.next.kind:
         return standing
-    live = _play(RunInputs.of(shown, standing.seed))
-    return replace(standing, next=live.with_branch(standing.next))
+    run = _play(RunInputs.of(shown, standing.seed))
+    return replace(standing, next=run.with_branch(standing.next))
 
 
 def _played(scenarios: Sequence[Scenario]) -> Standing:
@@ -191,7 +197,7 @@ def _remembered(scenarios: Sequence[Scenario]) -> Standing:
     from ringscope.nodes.cpp import cache
 
     program = cast("CppCode", scenarios[0].code).program()
-    inputs = Standing.__name__, program, [one.text for one in scenarios]
+    inputs = Standing.__name__, program, [scenario.text for scenario in scenarios]
     if known := cache.recall(*inputs):
         return msgspec.json.decode(known, type=Standing)
     standing = _played(scenarios)
@@ -220,23 +226,25 @@ def _by_runs(scenarios: Sequence[Scenario], report: Report) -> Standing:
 
     To find the cause, the run with that error or check may be repeated.
     """
-    tests = {course_test(one): one for one in scenarios}
+    tests = {course_test(scenario): scenario for scenario in scenarios}
     checks = [c for c in (*report.mp1.checks, *report.mp2.checks) if scenario_of_check(c) in tests]
     points = [
-        ScenarioPoints(one.name, int(own.total), own.max, one.text)
-        for test, one in tests.items()
-        if (own := Section.of([c for c in checks if scenario_of_check(c) == test])).checks
+        ScenarioPoints(scenario.name, int(section.total), section.max, scenario.text)
+        for test, scenario in tests.items()
+        if (section := Section.of([c for c in checks if scenario_of_check(c) == test])).checks
     ]
     standing = Standing(scenarios[0].capabilities.words.source, report.seed, points)
     failed = {check.id: check for check in report.properties if check.passed is False}
-    for one in scenarios:
-        if broken := failed.get(f"{one.name}.code"):
+    for candidate in scenarios:
+        if broken := failed.get(f"{candidate.name}.code"):
             if broken.explanation:
-                return replace(standing, next=broken.explanation.defects[0], scenario=one.name)
+                return replace(
+                    standing, next=broken.explanation.defects[0], scenario=candidate.name
+                )
             with redirect_stdout(None):
-                live = _play(RunInputs.of(one, report.seed))
-            if live.errors:
-                return replace(standing, next=_causes(live)[0], scenario=one.name)
+                run = _play(RunInputs.of(candidate, report.seed))
+            if run.errors:
+                return replace(standing, next=_causes(run)[0], scenario=candidate.name)
     lost = [check for check in in_mending_order(checks) if check.points < check.max]
     if not lost:
         return standing
@@ -257,9 +265,9 @@ def causes_of_check(inputs: RunInputs, check: str) -> Sequence[Cause]:
     if inputs.scenario.code is None or course_test(inputs.scenario) is None:
         return []
     with redirect_stdout(None):
-        live = _play(inputs)
-        causes = _causes(live, check)
-        return [*map(live.with_branch, causes[:1]), *causes[1:]]
+        run = _play(inputs)
+        causes = _causes(run, check)
+        return [*map(run.with_branch, causes[:1]), *causes[1:]]
 
 
 def _play(inputs: RunInputs) -> LiveRun:
@@ -271,22 +279,21 @@ def _play(inputs: RunInputs) -> LiveRun:
     return LiveCppRun(inputs)
 
 
-def _causes(live: LiveRun, only: str | None = None) -> list[Cause]:
+def _causes(run: LiveRun, only: str | None = None) -> list[Cause]:
     """Return the causes of the first check that lost points, or of the check with the id `only`.
 
     If the student's code raised an error, only that error is returned.
     """
-    if live.errors:
-        return [explain_crash(_error(live.errors[0]), live)]
-    checks = in_mending_order(grade_official(live.log, live.inputs.scenario, NEWEST_EDITION).checks)
-    lost: list[Check] = [one for one in checks if one.points < one.max and only in (None, one.id)][
-        :1
-    ]
-    if len(live.log.lines) <= MAX_EXPLAINED:
-        lost = [*explain_section(Section.of(lost), live.log, live).checks]
+    if run.errors:
+        return [explain_crash(_error(run.errors[0]), run)]
+    checks = in_mending_order(grade_official(run.log, run.inputs.scenario, NEWEST_EDITION).checks)
+    failed = [check for check in checks if check.points < check.max and only in (None, check.id)]
+    lost: list[Check] = failed[:1]
+    if len(run.log.lines) <= MAX_EXPLAINED:
+        lost = [*explain_section(Section.of(lost), run.log, run).checks]
     ticks = [check.tick for check in lost]
-    causes = (one.cause for one in what_to_mend(lost))
-    return [one if one.tick is not None else replace(one, tick=ticks[0]) for one in causes]
+    causes = (defect.cause for defect in what_to_mend(lost))
+    return [cause if cause.tick is not None else replace(cause, tick=ticks[0]) for cause in causes]
 
 
 def _review(code: NodeCode | None) -> "Review | None":
@@ -303,16 +310,19 @@ def _warnings(review: "Review", standing: Standing) -> list[Cause]:
     is_of_store = standing.scenario in STORE_TESTS and not (
         standing.next and _MP1 in standing.next.place
     )
-    suspects = [one for one in review.suspects if not (is_of_store and _MP1 in one.file)]
+    suspects = [
+        warning for warning in review.suspects if not (is_of_store and _MP1 in warning.file)
+    ]
     return [
-        defects.WARNED.cause(one.text, place=f"{one.file}:{one.line}")
-        for one in suspects[:_WARNINGS]
+        defects.WARNED.cause(warning.text, place=f"{warning.file}:{warning.line}")
+        for warning in suspects[:_WARNINGS]
     ]
 
 
 def _of_compiler(defect: defects.Defect, errors: Sequence["Diagnostic"]) -> Cause | None:
     causes = (
-        defect.cause(one.text, place=f"{one.file}:{one.line}", kind="build") for one in errors
+        defect.cause(error.text, place=f"{error.file}:{error.line}", kind="build")
+        for error in errors
     )
     return next(causes, None)
 

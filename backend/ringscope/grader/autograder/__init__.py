@@ -56,7 +56,8 @@ class Platform(NamedTuple):
         hangs is graded within the platform's time limit.
         """
         tests = sum(
-            len(program_tests(kind, True, options.edition, options.tests)) for kind in kinds
+            len(program_tests(kind, is_node=True, edition=options.edition, own=options.tests))
+            for kind in kinds
         )
         fitting = self.seconds // (max(tests, 1) * MAX_STOPPED * WALL_FACTOR)
         return min(options.limits.cpu, max(fitting, 1)) if self.seconds else options.limits.cpu
@@ -117,7 +118,7 @@ def autograder_zip(
         )
     # The zip is assembled in memory, because Windows forbids some file names and confuses names
     # that differ only in case.
-    words, common = shlex.join(options), {"ringscope.zip": _zip(_library())}
+    arguments, common = shlex.join(options), {"ringscope.zip": _zip(_library())}
     # The versions are only upper bounds, because the platform's Python may be too old for the
     # versions that are installed here.
     bounds = (f"{name}<={version(name)}\n" for name in REQUIREMENTS)
@@ -125,23 +126,25 @@ def autograder_zip(
     for kind, files in skeleton.items():
         common |= _contents(files, f"skeleton/{kind or 'any'}")
     if skeleton:
-        words += ' --skeleton "$here/skeleton"'
+        arguments += ' --skeleton "$here/skeleton"'
     if staff_mp1:
         common |= _contents(staff_mp1, "staff-mp1")
-        words += ' --staff-mp1 "$here/staff-mp1"'
+        arguments += ' --staff-mp1 "$here/staff-mp1"'
     if tests.test:
         common["tests.toml"] = _toml(tests)
-        words += ' --tests "$here/tests.toml"'
-    common |= {name: _script(name, words) for name in ("setup.sh", "grade.sh")}
+        arguments += ' --tests "$here/tests.toml"'
+    common |= {name: _script(name, arguments) for name in ("setup.sh", "grade.sh")}
     package = {join(platform.folder, path): content for path, content in common.items()}
-    return _zip(package | {path: _script(one, words) for path, one in platform.scripts.items()})
+    return _zip(
+        package | {path: _script(name, arguments) for path, name in platform.scripts.items()}
+    )
 
 
 def _library() -> dict[str, bytes]:
     with tempfile.TemporaryDirectory() as folder:
         copy_ringscope(Path(folder), "__pycache__", "_built_*")
         files = filter(Path.is_file, Path(folder).rglob("*"))
-        return {one.relative_to(folder).as_posix(): one.read_bytes() for one in files}
+        return {file.relative_to(folder).as_posix(): file.read_bytes() for file in files}
 
 
 def _contents(files: Files, folder: str) -> dict[str, bytes]:
@@ -152,8 +155,10 @@ def _contents(files: Files, folder: str) -> dict[str, bytes]:
     return contents
 
 
-def _script(template: str, words: str) -> bytes:
-    return Path(__file__).with_name(template).read_text("utf-8").replace("OPTIONS", words).encode()
+def _script(template: str, arguments: str) -> bytes:
+    return (
+        Path(__file__).with_name(template).read_text("utf-8").replace("OPTIONS", arguments).encode()
+    )
 
 
 def _toml(tests: OwnTests) -> bytes:
@@ -163,7 +168,7 @@ def _toml(tests: OwnTests) -> bytes:
     """
     lines = [b"official = " + msgspec.json.encode(tests.official)]
     for test in tests.test:
-        fields = [one for one in msgspec.structs.asdict(test).items() if one[1] is not None]
+        fields = [field for field in msgspec.structs.asdict(test).items() if field[1] is not None]
         lines += [b"[[test]]", *(f"{k} = ".encode() + msgspec.json.encode(v) for k, v in fields)]
     return b"\n".join(lines)
 

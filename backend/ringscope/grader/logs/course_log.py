@@ -175,7 +175,7 @@ class LoggedGroup:
         """The records that peers logged after they had failed."""
         types = (JoinedRecord, RemovedRecord, OperationRecord, ResultRecord, TimeRecord)
         failed = {failure.peer for failure in self.failures}
-        logged = (record for each in types for record in self._records.of(each))
+        logged = (record for record_type in types for record in self._records.of(record_type))
         return [r for r in logged if r.peer in failed and not self.is_alive(r.peer, r.tick)]
 
 
@@ -284,7 +284,9 @@ class LoggedRequests:
 
     def of(self, kind: OperationKind) -> list[LoggedRequest]:
         """Return the requests of one kind, sorted by tick."""
-        return sorted((one for one in self.all if one.operation.kind == kind), key=_tick)
+        return sorted(
+            (request for request in self.all if request.operation.kind == kind), key=_tick
+        )
 
     def for_key(self, kind: OperationKind, key: str) -> list[LoggedRequest]:
         """Return the requests of one kind for one key, sorted by tick."""
@@ -299,10 +301,10 @@ class LoggedRequests:
 
     def _candidates(self, result: ResultRecord) -> list[LoggedRequest]:
         """Return the recent requests with the same kind and key as `result`, sorted by tick."""
-        same = self.for_key(result.kind, result.key)
-        end = bisect_right(same, result.tick, key=_tick)
-        start = bisect_left(same, result.tick - ANSWER_LIMIT, key=_tick)
-        return same[max(start, end - MAX_CANDIDATES) : end]
+        requests = self.for_key(result.kind, result.key)
+        end = bisect_right(requests, result.tick, key=_tick)
+        start = bisect_left(requests, result.tick - ANSWER_LIMIT, key=_tick)
+        return requests[max(start, end - MAX_CANDIDATES) : end]
 
     def redundant_copies(self, group: LoggedGroup, replicas: int) -> tuple[int, list[ResultRecord]]:
         """Find the copies of keys that stabilisation made although they were not needed.
@@ -341,10 +343,16 @@ class LoggedRequests:
         Returns:
             Pairs of the coordinator's success record for the update, and the stale record.
         """
-        updates = {result.line.number: one for one in self.all for result in one.successes}
-        results = [result for one in self.all for result in one.successes]
-        shown = [one for one in results if one.kind in ("read", "update")]
-        writes = [o.operation for o in self.all if o.operation.kind in ("create", "update")]
+        updates = {
+            result.line.number: request for request in self.all for result in request.successes
+        }
+        results = [result for request in self.all for result in request.successes]
+        shown = [result for result in results if result.kind in ("read", "update")]
+        writes = [
+            request.operation
+            for request in self.all
+            if request.operation.kind in ("create", "update")
+        ]
         # For each (key, value), the line number of the last request that wrote it.
         written: dict[tuple[str, str | None], int] = {}
         updated: dict[str, ResultRecord] = {}
@@ -453,13 +461,13 @@ class CourseLog:
         The value is None if the log does not contain that step.
         """
         requests = self.requests.of("update" if self.test == "update" else "read")
-        valid = [one for one in requests if one.key != INVALID_KEY]
-        invalid = [one for one in requests if one.key == INVALID_KEY]
+        valid = [request for request in requests if request.key != INVALID_KEY]
+        invalid = [request for request in requests if request.key == INVALID_KEY]
         ticks = self.conditions.step_ticks
-        on_time = {one.tick: one for one in reversed(valid) if one.tick in ticks}
+        on_time = {request.tick: request for request in reversed(valid) if request.tick in ticks}
         steps = [on_time.get(tick) for tick in ticks]
         # If most requests are not at the expected ticks, assign them to the steps in order.
-        if 2 * sum(one.tick in ticks for one in valid) < len(valid):
+        if 2 * sum(request.tick in ticks for request in valid) < len(valid):
             steps = [*valid[: len(ticks)], *[None] * (len(ticks) - len(valid))]
         return dict(zip(STEPS, [*steps, invalid[-1] if invalid else None], strict=True))
 

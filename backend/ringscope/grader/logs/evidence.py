@@ -139,14 +139,14 @@ def collect_evidence(
             ordered = inside
         logs = others + ordered
     doubts += (f"{log.name}: {log.guess.why}" for log in logs if _is_unidentified(log))
-    asked = []
+    matching = []
     if scenario is not None and not any(log.rank for log in logs):
-        asked = [log for log in logs if may_be_of(log, scenario)]
-    if scenario and asked and is_whole and scenario.name in ASSIGNMENT_OF:
+        matching = [log for log in logs if may_be_of(log, scenario)]
+    if scenario and matching and is_whole and scenario.name in ASSIGNMENT_OF:
         # A grade for the course covers all scenarios, so the name only identifies a log.
-        logs = [log._replace(test=scenario.name) if log is asked[-1] else log for log in logs]
-        asked = []
-    elif scenario and not asked and is_whole and scenario.name not in ASSIGNMENT_OF:
+        logs = [log._replace(test=scenario.name) if log is matching[-1] else log for log in logs]
+        matching = []
+    elif scenario and not matching and is_whole and scenario.name not in ASSIGNMENT_OF:
         problem = f"the grade is for {scenario.name}, and its logs are of the course's scenarios"
         return [LogSet(path, None, problem=f"{problem}; rename the log, or leave out --conf")]
     # If a folder has logs named after their scenarios, a plain dbg.log in it is probably left over
@@ -154,8 +154,8 @@ def collect_evidence(
     named = {log.folder for log in logs if log.rank}
     deciding = [log for log in logs if log.rank or named.isdisjoint(upwards(log.folder))]
     kinds = sorted({ASSIGNMENT_OF[log.test] for log in deciding if log.test})
-    if scenario is not None and asked:
-        sets, used = [set_of_scenario(path, asked[-1], scenario)], asked[-1:]
+    if scenario is not None and matching:
+        sets, used = [set_of_scenario(path, matching[-1], scenario)], matching[-1:]
     elif kinds:
         of_kind = {kind: [log for log in logs if log.test in TESTS[kind]] for kind in kinds}
         sets = [_build_set(path, kind, of_kind[kind], doubts, scenario, is_whole) for kind in kinds]
@@ -208,12 +208,12 @@ def _drop_copies(logs: Sequence[FoundLog], notes: list[str], doubts: list[str]) 
 
     Each dropped log is described in `notes`, and also in `doubts` if it may be a separate run.
     """
-    sizes, alike = Counter(log.file.size for log in logs), defaultdict(list)
+    sizes, by_content = Counter(log.file.size for log in logs), defaultdict(list)
     for log in logs:
         if sizes[log.file.size] > 1:
-            alike[log.file.size, head_of(log.file, MAX_RESTORED)].append(log)
+            by_content[log.file.size, head_of(log.file, MAX_RESTORED)].append(log)
     kept = [*logs]
-    for group in (group for group in alike.values() if len(group) > 1):
+    for group in (group for group in by_content.values() if len(group) > 1):
         # These may not be copies: a program that stops early writes the same log in every scenario.
         if len((guess := guess_scenario(group[0].file)).tests) not in (1, 2):
             continue
@@ -222,14 +222,14 @@ def _drop_copies(logs: Sequence[FoundLog], notes: list[str], doubts: list[str]) 
         )
         for copy in (log for log in group if log is not original):
             kept.remove(copy)
-            same = f"has the same bytes as {original.name}"
+            sameness = f"has the same bytes as {original.name}"
             # Message loss does not always change a log, so the two single-failure scenarios can
             # have identical logs.
-            is_claimed = copy.rank and copy.test != original.test
-            is_twin = not original.rank and basename(copy.path) == basename(original.path)
-            if guess.tests == ONE_FAILURE and (is_claimed or is_twin):
-                doubts.append(f"{copy.name} {same}, and may be a copy; run that scenario again")
-            notes.append(f"{copy.name} is not graded: it {same}")
+            names_other_test = copy.rank and copy.test != original.test
+            has_same_name = not original.rank and basename(copy.path) == basename(original.path)
+            if guess.tests == ONE_FAILURE and (names_other_test or has_same_name):
+                doubts.append(f"{copy.name} {sameness}, and may be a copy; run that scenario again")
+            notes.append(f"{copy.name} is not graded: it {sameness}")
     return kept
 
 
@@ -238,7 +238,7 @@ def _build_set(
     kind: Assignment,
     logs: Sequence[FoundLog],
     doubts: Sequence[str],
-    asked: Scenario | None,
+    requested: Scenario | None,
     is_whole: bool | None,
 ) -> LogSet:
     evidence = {test: _select(test, logs) for test in TESTS[kind]}
@@ -253,7 +253,7 @@ def _build_set(
             evidence[test] = Evidence((FoundLog(test, UnreadableLog(problem), test),))
     folder = min(log.folder for log in logs)
     is_in_one_folder = all(folder in upwards(log.folder) for log in logs)
-    notes = tuple(_describe_choice(counted, logs, asked))
+    notes = tuple(_describe_choice(counted, logs, requested))
     return LogSet(folder if is_in_one_folder else path, kind, evidence, notes)
 
 
@@ -272,11 +272,15 @@ def _select(test: str, logs: Sequence[FoundLog]) -> Evidence:
 
 
 def _describe_choice(
-    counted: Collection[FoundLog], logs: Sequence[FoundLog], asked: Scenario | None
+    counted: Collection[FoundLog], logs: Sequence[FoundLog], requested: Scenario | None
 ) -> Iterator[str]:
     for log in counted:
         if not log.rank:
-            other = f" and not as {asked.name}" if asked and not may_be_of(log, asked) else ""
+            other = (
+                f" and not as {requested.name}"
+                if requested and not may_be_of(log, requested)
+                else ""
+            )
             yield (
                 f"{'the log' if len(logs) == 1 else log.name} does not name its scenario; graded "
                 f"as {log.test}{other}, because {log.guess.why}"

@@ -80,9 +80,9 @@ class GradedLogSet(msgspec.Struct, frozen=True):
     def official_of(self, test: str) -> Section:
         """Return the official checks of the scenario named `test`."""
         name = MEMBERSHIP_TESTS.get(test, test)
-        own = [check for check in self.section.checks if check.id.split(".")[0] == name]
+        checks = [check for check in self.section.checks if check.id.split(".")[0] == name]
         # A custom scenario is the only one in its set, so all checks belong to it.
-        return Section.of(own or self.section.checks)
+        return Section.of(checks or self.section.checks)
 
     @property
     def checks(self) -> list[Check]:
@@ -396,4 +396,6 @@ def _summary(
         for check, times in failures.items()
         if times
     ]
-    return ClassSummary(kind, rubric, max_points, totals, sorted(lost, key=lambda one: -one.sets))
+    return ClassSummary(
+        kind, rubric, max_points, totals, sorted(lost, key=lambda count: -count.sets)
+    )

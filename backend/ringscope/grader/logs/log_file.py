@@ -116,9 +116,9 @@ class _Reader:
         return LogExcerpt(self._kept, printed, self._count, self._peculiarities.blank, tuple(notes))
 
     def _buffer(self, data: bytes) -> None:
-        room = MAX_LINE - len(self._line)
-        self._line += data[:room]
-        self._left_out += max(0, len(data) - room)
+        capacity = MAX_LINE - len(self._line)
+        self._line += data[:capacity]
+        self._left_out += max(0, len(data) - capacity)
 
     def _parse_block(self, block: bytes) -> None:
         """Keep the relevant lines of `block`, which must contain only complete lines.

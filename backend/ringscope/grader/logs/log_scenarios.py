@@ -250,8 +250,8 @@ def _by_numbers(found: Sequence[FoundLog]) -> list[FoundLog]:
 
     is_store = any(log.guess.is_store for log in found if log.path in numbers)
     kinds: tuple[Assignment, ...] = ("mp2",) if is_store else ("mp1", "mp2")
-    ways = (numbered(kind, first) for first, kind in product((0, 1), kinds))
-    return max(ways, key=lambda logs: sum(log.rank for log in logs))
+    candidates = (numbered(kind, first) for first, kind in product((0, 1), kinds))
+    return max(candidates, key=lambda logs: sum(log.rank for log in logs))
 
 
 def in_course_order(found: Sequence[FoundLog]) -> list[FoundLog]:

@@ -96,9 +96,9 @@ class LogClass(NamedTuple):
 
         This is kept for compatibility with release 0.11.
         """
-        accounts = (part.inventory for part in parts if part.inventory)
+        inventories = (part.inventory for part in parts if part.inventory)
         sets = [log_set for part in parts for log_set in part.sets]
-        return cls(sets, reduce(Inventory.plus, accounts, Inventory()))
+        return cls(sets, reduce(Inventory.plus, inventories, Inventory()))
 
     def call_roll(self, roster: Roster | None) -> tuple[Inventory, list[Student]]:
         """Match the students with `roster`, and return the inventory and the student of each set.
@@ -206,7 +206,9 @@ def log_sets_among(files: Mapping[str, UserFile]) -> list[LogSet]:
     tree = FileTree({**files})
     logs = [log for found in _find_logs(tree, None).values() for log in found]
     unread = [*_unread(tree, ()).values()]
-    return _build_sets([_HandIn(Path(), "", Student("", "", ""), logs, unread)], None, True)
+    return _build_sets(
+        [_HandIn(Path(), "", Student("", "", ""), logs, unread)], None, is_course=True
+    )
 
 
 def open_log(log_set: LogSet, test: str) -> tuple[CourseLog, LogExcerpt]:
@@ -299,12 +301,12 @@ class _Finder:
         for home, student in owners.items():
             parts = {home: (student, owned[home])}
             work = [path for path in owned[home] if path in logs]
-            is_somebody = self._roster or student.platform or own_part(basename(home))
-            if not (is_somebody or _can_be_one_students(logs, work)):
+            names_student = self._roster or student.platform or own_part(basename(home))
+            if not (names_student or _can_be_one_students(logs, work)):
                 # Folders such as "old" and "new" contain runs that the user wants to compare, so
                 # each gets its own result.
                 parts = {path: (Student(show(path), "", ""), [path]) for path in owned[home]}
-            for folder, (who, paths) in parts.items():
+            for folder, (owner, paths) in parts.items():
                 found = [log for path in paths for log in logs.get(path, ())]
                 found = [
                     log._replace(path=show(log.path), folder=show(log.folder)) for log in found
@@ -313,7 +315,7 @@ class _Finder:
                 doubts = [tree.problems[folder]] if folder in tree.problems else doubts
                 notes = [note for path in (folder, *paths) for note in tree.notes_on(path)]
                 details = found, doubts, notes, not tree.problems.keys().isdisjoint(paths)
-                self._hand_ins.append(_HandIn(origin, show(folder), who, *details))
+                self._hand_ins.append(_HandIn(origin, show(folder), owner, *details))
         read = (log.path for path in logs if path not in owned[None] for log in logs[path])
         inventory = Inventory.of(tree, [*owners, *read])
         # In a project with source files, several folders with logs are the runs of one student.
@@ -446,10 +448,10 @@ def _split_by_names(folder: str, files: dict[str, UserFile]) -> dict[str, dict[s
     # If the names have only numbers and each names another scenario, the numbers are probably dates
     # and not student ids.
     has_names = any(map(str.isalpha, "".join(map(owner_of, files))))
-    is_one = not has_names and len(scenarios_in_names(files)) == len(files)
-    is_one |= len(scenarios_in_names(filter(has_log_name, files))) > 1
-    is_one |= any(map(scenario_of_folder, files))
-    return {folder: files} if is_one or len(owners.keys() - {folder}) < 2 else owners
+    is_one_student = not has_names and len(scenarios_in_names(files)) == len(files)
+    is_one_student |= len(scenarios_in_names(filter(has_log_name, files))) > 1
+    is_one_student |= any(map(scenario_of_folder, files))
+    return {folder: files} if is_one_student or len(owners.keys() - {folder}) < 2 else owners
 
 
 def _can_be_one_students(logs: Mapping[str, Sequence[FoundLog]], folders: Sequence[str]) -> bool:
@@ -464,9 +466,9 @@ def _can_be_one_students(logs: Mapping[str, Sequence[FoundLog]], folders: Sequen
         for log in logs[folder]
         if log.rank or not folder or outer.isdisjoint(upwards(parent_of(folder)))
     ]
-    places = {(log.test, log.folder) for log in in_course_order(found)}
+    locations = {(log.test, log.folder) for log in in_course_order(found)}
     # The folders seem to name different students, who may have submitted different scenarios. So
     # compare whole assignments instead.
     if count_names(folders) > 1:
-        places = {(ASSIGNMENT_OF.get(test or ""), folder) for test, folder in places}
-    return all(count == 1 for count in Counter(test for test, _ in places).values())
+        locations = {(ASSIGNMENT_OF.get(test or ""), folder) for test, folder in locations}
+    return all(count == 1 for count in Counter(test for test, _ in locations).values())

@@ -143,7 +143,9 @@ def reconstruct_run(log: CourseLog, name: str = "log", limits: ReplayLimits = LI
     size = max((max(record.peer, _member(record)) for record in ordered), default=0)
     ticks = ordered[-1].tick + 1 if ordered else 0
     events: list[AnyEvent] = [RunStarted(0, name, "", 0, size, ticks, "log")]
-    by_tick = {tick: list(some) for tick, some in groupby(ordered, key=lambda record: record.tick)}
+    by_tick = {
+        tick: list(group) for tick, group in groupby(ordered, key=lambda record: record.tick)
+    }
     for tick in range(ticks):
         events += _merge_neighbours(_events(by_tick.get(tick, ()), peers, store))
         events.append(TickEnded(tick, 0, 0, 0))
@@ -180,7 +182,9 @@ def _merge_neighbours(events: Iterator[AnyEvent]) -> Iterator[AnyEvent]:
     """Merge consecutive joins, and consecutive removals, into one event as in a simulated run."""
     for event_type, group in groupby(events, key=type):
         if event_type is MembersJoined or event_type is MembersRemoved:
-            changes = [one for one in group if isinstance(one, MembersJoined | MembersRemoved)]
+            changes = [
+                event for event in group if isinstance(event, MembersJoined | MembersRemoved)
+            ]
             yield event_type(
                 changes[0].tick,
                 tuple(change.observers[0] for change in changes),
@@ -322,8 +326,8 @@ class _RequestState:
             if reply.transaction == request.replies[0].transaction
             or reply.tick == request.replies[0].tick
         ]
-        own = (result for result in request.results if result.peer == request.coordinator)
-        self.result = next(own, None)
+        results = (result for result in request.results if result.peer == request.coordinator)
+        self.result = next(results, None)
         self.answer_count = self.success_count = 0
 
     @property
@@ -349,9 +353,9 @@ class _Store:
         self._all = [_RequestState(request) for request in requests.all]
         # The request that each line number belongs to.
         self._by_line: dict[int, _RequestState] = {}
-        for one in self._all:
-            for record in (one.operation, *one.replies, *filter(None, [one.result])):
-                self._by_line[record.line.number] = one
+        for state in self._all:
+            for record in (state.operation, *state.replies, *filter(None, [state.result])):
+                self._by_line[record.line.number] = state
         self._assign_numbers()
         # For each coordinator, the started requests that have no result in the log.
         self._open: dict[int, list[_RequestState]] = defaultdict(list)
@@ -364,31 +368,31 @@ class _Store:
     def _assign_numbers(self) -> None:
         """Give each request a unique transaction number, keeping the logged number if possible."""
         taken: set[int] = set()
-        for one in self._all:
-            if one.transaction not in taken:
-                one.number = one.transaction
-                taken.add(one.number)
+        for state in self._all:
+            if state.transaction not in taken:
+                state.number = state.transaction
+                taken.add(state.number)
         free = 1
-        for one in self._all:
-            if not one.number:
+        for state in self._all:
+            if not state.number:
                 while free in taken:
                     free += 1
-                one.number = free
+                state.number = free
                 taken.add(free)
 
     @property
     def unanswered(self) -> int:
         """The number of operations that have no result and were not lost with their coordinator."""
-        return sum(one.result is None for one in self._all) - self._lost
+        return sum(state.result is None for state in self._all) - self._lost
 
     def on_operation(self, record: OperationRecord) -> Iterator[AnyEvent]:
         """Yield the `OperationStarted` event for a client's request."""
-        one = self._by_line[record.line.number]
-        if one.result is None:
-            self._open[record.peer].append(one)
-        replicas = tuple(dict.fromkeys(reply.peer for reply in one.replies))[:MAX_ANSWERS]
+        state = self._by_line[record.line.number]
+        if state.result is None:
+            self._open[record.peer].append(state)
+        replicas = tuple(dict.fromkeys(reply.peer for reply in state.replies))[:MAX_ANSWERS]
         yield OperationStarted(
-            record.tick, one.number, record.kind, escape_undecoded(record.key),
+            record.tick, state.number, record.kind, escape_undecoded(record.key),
             _escape(record.value), record.peer, replicas, self._conditions.quorum(record.kind),
         )  # fmt: skip
 
@@ -397,50 +401,50 @@ class _Store:
 
         `was_up` is false if the peer logged the line after it failed. No copy changes in that case.
         """
-        one = self._by_line.get(record.line.number)
-        if one is not None and record.role == "server":
-            one.answer_count += 1
-            one.success_count += record.ok
-            if one.answer_count <= MAX_ANSWERS:
+        state = self._by_line.get(record.line.number)
+        if state is not None and record.role == "server":
+            state.answer_count += 1
+            state.success_count += record.ok
+            if state.answer_count <= MAX_ANSWERS:
                 yield ReplicaAnswered(
-                    record.tick, one.number, record.kind, escape_undecoded(record.key),
+                    record.tick, state.number, record.kind, escape_undecoded(record.key),
                     _escape(record.value), record.peer, record.ok,
                 )  # fmt: skip
-        elif one is not None:
+        elif state is not None:
             outcome: Literal["success", "failure"] = "success" if record.ok else "failure"
-            yield self._ended(one, record.tick, record.value, outcome)
+            yield self._ended(state, record.tick, record.value, outcome)
         if record.role == "server" and was_up:
-            yield from self._copy(record, one)
+            yield from self._copy(record, state)
 
     def on_failure(self, peer: int, tick: int) -> Iterator[AnyEvent]:
         """Forget the copies of a failed peer, and end its recent unanswered operations as lost."""
         self._held.pop(peer, None)
-        for one in self._open.pop(peer, ()):
-            if tick - one.operation.tick <= _TIMEOUT:
+        for state in self._open.pop(peer, ()):
+            if tick - state.operation.tick <= _TIMEOUT:
                 self._lost += 1
-                yield self._ended(one, tick, one.operation.value, "lost")
+                yield self._ended(state, tick, state.operation.value, "lost")
 
     def _ended(
-        self, one: _RequestState, tick: int, value: str | None,
+        self, state: _RequestState, tick: int, value: str | None,
         outcome: Literal["success", "failure", "lost"],
     ) -> OperationEnded:  # fmt: skip
-        operation = one.operation
+        operation = state.operation
         return OperationEnded(
-            tick, one.number, operation.kind, escape_undecoded(operation.key), _escape(value),
-            operation.peer, outcome, one.success_count, one.answer_count,
+            tick, state.number, operation.kind, escape_undecoded(operation.key), _escape(value),
+            operation.peer, outcome, state.success_count, state.answer_count,
         )  # fmt: skip
 
-    def _copy(self, reply: ResultRecord, one: _RequestState | None) -> Iterator[AnyEvent]:
+    def _copy(self, reply: ResultRecord, state: _RequestState | None) -> Iterator[AnyEvent]:
         """Yield an event if `reply` shows that the replica stored, changed or dropped a copy."""
         held = self._held[reply.peer]
         if reply.ok and reply.kind != "read":
             value = None if reply.kind == "delete" else reply.value or ""
             version = self._version_of(reply.key, value)
-            if one is not None:
-                version = one.operation.tick + 1, one.operation.peer, one.number
+            if state is not None:
+                version = state.operation.tick + 1, state.operation.peer, state.number
             if version >= self._newest.get(reply.key, (_STALE, None))[0]:
                 self._newest[reply.key] = version, value
-            yield self._stored(reply, value, version, "stabilisation" if one is None else "write")
+            yield self._stored(reply, value, version, "stabilisation" if state is None else "write")
         # A successful read proves that the replica has the key, even if no line stored it.
         elif reply.ok:
             value = reply.value or ""

@@ -298,12 +298,12 @@ def _parse_operation(line: LogLine, peer: int, message: str) -> OperationRecord 
     end = message.lower().rfind(" at time")
     if found is None or end < found.end():
         return None
-    about = message[found.end() : end]
+    payload = message[found.end() : end]
     kind: OperationKind = found[1].lower()  # type: ignore[assignment]
-    value = _VALUE.search(about)
+    value = _VALUE.search(payload)
     if value is None:
-        return OperationRecord(line, peer, kind, about.strip(_TRIM), None)
-    key, rest = about[: value.start()], about[value.end() :]
+        return OperationRecord(line, peer, kind, payload.strip(_TRIM), None)
+    key, rest = payload[: value.start()], payload[value.end() :]
     return OperationRecord(line, peer, kind, key.strip(_TRIM), rest.strip(_TRIM))
 
 
@@ -312,8 +312,8 @@ def _parse_result(line: LogLine, peer: int, message: str) -> ResultRecord | None
     if found is None:
         return None
     role, kind, verdict, _, transaction = found.groups()
-    about = message[found.end() :]
-    value = _RESULT_VALUE.search(about)
+    payload = message[found.end() :]
+    value = _RESULT_VALUE.search(payload)
     return ResultRecord(
         line,
         peer,
@@ -321,8 +321,8 @@ def _parse_result(line: LogLine, peer: int, message: str) -> ResultRecord | None
         kind.lower(),  # type: ignore[arg-type]
         verdict.lower() == "success",
         None if transaction is None else int(transaction),
-        (about if value is None else about[: value.start()]).strip(_TRIM),
-        None if value is None else about[value.end() :].strip(_TRIM),
+        (payload if value is None else payload[: value.start()]).strip(_TRIM),
+        None if value is None else payload[value.end() :].strip(_TRIM),
     )
 
 
@@ -353,7 +353,8 @@ def at_lines(evidence: Iterable[Record | LogLine], most: int = 4) -> str:
 
     A list of more than `most` numbers is shortened. Returns "" if there is no evidence.
     """
-    numbers = sorted({(one.line if isinstance(one, Record) else one).number for one in evidence})
+    lines = (item.line if isinstance(item, Record) else item for item in evidence)
+    numbers = sorted({line.number for line in lines})
     if not numbers:
         return ""
     return f" ({verb(len(numbers), 'line', 'lines')} {join_words(numbers, most)})"
