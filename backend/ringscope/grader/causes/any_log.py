@@ -1,4 +1,4 @@
-"""Causes that any check can have: the log is missing, ends early, or is not the course's."""
+"""Detectors for any test: the log is missing, ends early, or is not in the course's format."""
 
 import re
 from collections.abc import Iterator
@@ -28,7 +28,10 @@ _DRIVER_FINDS_NO_PEER = (
 
 
 def changed_driver(lost: LostCheck) -> Iterator[LossCause]:
-    """Failures or steps are logged in other words, so any other cause would be a guess."""
+    """Detect a modified test driver, which logs failures or operations in different words.
+
+    Such a log cannot be parsed reliably, so any other diagnosis would be a guess.
+    """
     log = lost.log
     lines = [] if log.group.failures else lost.stray_lines(_FAILED, FailedRecord)
     if log.test in ("read", "update") and not all(log.steps.values()):
@@ -44,7 +47,7 @@ def changed_driver(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def nothing_logged(lost: LostCheck) -> Iterator[LossCause]:
-    """The log is empty or missing, or not a dbg.log."""
+    """Detect a log that is empty or missing, or that is not a `dbg.log` at all."""
     records = lost.log.records
     if records.last is None:
         yield LossCause(
@@ -67,7 +70,7 @@ def nothing_logged(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def aborted(lost: LostCheck) -> Iterator[LossCause]:
-    """The course's framework logged why it aborted."""
+    """Detect that the course's framework aborted the run, and explain its abort message."""
     aborts = lost.log.records.of(AbortRecord)
     if not aborts or _was_decided(lost, aborts[0].tick):
         return
@@ -92,12 +95,12 @@ def aborted(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def _was_decided(lost: LostCheck, tick: int) -> bool:
-    """Return whether the check had lost its points by a tick, whatever the program did then."""
+    """Return whether the check had already failed by `tick`, so a later stop is not the cause."""
     return lost.part == "join" and tick >= lost.log.conditions.crash_tick
 
 
 def stopped(lost: LostCheck) -> Iterator[LossCause]:
-    """The log ends before the scenario does, so the program stopped early."""
+    """Detect that the program stopped early, because its log ends before the scenario does."""
     log = lost.log
     end = log.stopped_at
     if end is None or _was_decided(lost, end):
@@ -119,7 +122,7 @@ def stopped(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def not_utf8(lost: LostCheck) -> Iterator[LossCause]:
-    """Relevant lines have bytes that are not UTF-8, so grep does not print them."""
+    """Detect lines that the official grader misses, since `grep` skips lines with invalid UTF-8."""
     binary = [
         line
         for line in lost.lines

@@ -1,4 +1,7 @@
-"""All that a student may have to mend.  Several detectors can find the same defect."""
+"""The catalogue of defects that a student may have to fix.
+
+Several detectors can report the same defect. The summary then lists it only once.
+"""
 
 from typing import Any, NamedTuple
 
@@ -6,7 +9,13 @@ from ringscope.course.report import Cause, CauseKind, Link, Task
 
 
 class Defect(NamedTuple):
-    """What causes have in common that are listed as one; see `Cause` for the fields."""
+    """A kind of mistake in a student's solution. Causes with the same defect are listed together.
+
+    Attributes:
+        id: A stable name, which is stored in grades.
+        task: The purpose of the student's function that usually contains the mistake, if any.
+        link: The step of a heartbeat or an operation at which the mistake shows, if any.
+    """
 
     id: str
     title: str
@@ -14,14 +23,14 @@ class Defect(NamedTuple):
     link: Link | None = None
 
     def cause(self, finding: str, **fields: Any) -> Cause:
-        """Return a cause that is this defect."""
+        """Create a `Cause` for this defect from the text `finding` and any other `Cause` fields."""
         return Cause(self.title, finding, id=self.id, task=self.task, link=self.link, **fields)
 
 
-#: A remark on how the grader counts, which is no defect of its own.
+#: The placeholder defect of a note that only explains how the grader counts.
 REMARK = Defect("", "")
 
-# --- the program ----------------------------------------------------------------------------------
+# --- The program ----------------------------------------------------------------------------------
 
 NOT_BUILT = Defect("not-built", "The program was not built")
 NO_MP1 = Defect("no-mp1", "The store has no MP1")
@@ -39,7 +48,7 @@ FULL_NETWORK = Defect("full-network", "Messages to failed peers fill the network
 MEMORY_ERROR = Defect("memory-error", "A memory checker finds an error")
 REFUSED = Defect("refused", "The network refuses messages", link="sent")
 
-# --- its log --------------------------------------------------------------------------------------
+# --- The log --------------------------------------------------------------------------------------
 
 NO_LOG = Defect("no-log", "There is no log")
 OTHER_SCENARIO = Defect("other-scenario", "The log is not that of the course's test")
@@ -52,7 +61,7 @@ FAILED_LOG = Defect("failed-log", "Failed peers log lines")
 NO_CAUSE = Defect("no-cause", "The log shows no cause")
 UNEXPLAINED = Defect("unexplained", "Tests without an explanation")
 
-# --- the first steps from a template --------------------------------------------------------------
+# --- The first steps from a template --------------------------------------------------------------
 
 FIRST_MESSAGE = Defect("first-message", "Tell the other peers that this one is alive", link="sent")
 FIRST_ANSWER = Defect("first-answer", "Answer the peers that ask to join", link="joined")
@@ -61,7 +70,7 @@ FIRST_REQUEST = Defect(
     "first-request", "Send each operation to the replicas of its key", link="sent"
 )
 
-# --- membership -----------------------------------------------------------------------------------
+# --- Membership -----------------------------------------------------------------------------------
 
 NO_GROUP = Defect("no-group", "The log shows no group")
 NO_JOIN_REQUEST = Defect("no-join-request", "No peer asks to join", link="joined")
@@ -80,7 +89,7 @@ LISTED_TWICE = Defect("listed-twice", "A member is listed twice", link="stored")
 REMOVED_AGAIN = Defect("removed-again", "Failed peers are removed more than once")
 WRONG_REMOVED = Defect("wrong-removed", "Removals are logged with the wrong address", link="logged")
 
-# --- links of a heartbeat that only a live run shows ----------------------------------------------
+# --- Steps of a heartbeat that only a live run shows ----------------------------------------------
 
 NAMELESS_REQUEST = Defect(
     "nameless-request", "A request to join does not say who asks", link="joined"
@@ -132,7 +141,7 @@ WRONG_JOINED = Defect("wrong-joined", "Joins are logged with the wrong address",
 REMOVAL_UNLOGGED = Defect("removal-unlogged", "Members are erased, and not logged", link="logged")
 LOGGED_TWICE = Defect("logged-twice", "One removal is logged twice", link="logged")
 
-# --- links of an operation that only a live run shows ---------------------------------------------
+# --- Steps of an operation that only a live run shows ---------------------------------------------
 
 WRONG_TARGETS = Defect("wrong-targets", "An operation is not sent to three replicas", link="sent")
 WRONG_REQUEST = Defect(
@@ -149,7 +158,7 @@ COPIES_ASTRAY = Defect("copies-astray", "Copies are not sent to the new replica"
 COPY_SPOILT = Defect("copy-spoilt", "A repaired copy has the wrong value", link="repaired")
 COPY_NOT_KEPT = Defect("copy-not-kept", "A new replica does not store its copy", link="repaired")
 
-# --- the ring -------------------------------------------------------------------------------------
+# --- The ring -------------------------------------------------------------------------------------
 
 NO_MEMBERS = Defect("no-members", "The store has no members", link="joined")
 EMPTY_RING = Defect("empty-ring", "The ring is empty", link="sent")
@@ -160,7 +169,7 @@ DIFFERENT_RINGS = Defect(
 STALE_RING = Defect("stale-ring", "Failed peers stay in the ring", "ring", link="sent")
 REPLICA_TWICE = Defect("replica-twice", "A key has the same replica more than once")
 
-# --- replicas -------------------------------------------------------------------------------------
+# --- Replicas -------------------------------------------------------------------------------------
 
 NO_ANSWERS = Defect("no-answers", "No replica answers")
 TOO_FEW_ANSWER = Defect("too-few-answer", "Too few replicas answer", "serve")
@@ -186,21 +195,21 @@ OLD_VALUES = Defect("old-values", "Old values come back")
 
 
 def not_sent(kind: str) -> Defect:
-    """Return the defect that coordinators do not send a kind of operation."""
+    """Return the defect for coordinators that never send operations of `kind`, such as "read"."""
     return Defect(f"{kind}-not-sent", f"{kind.title()}s are not sent", link="sent")
 
 
 def not_handled(kind: str) -> Defect:
-    """Return the defect that replicas ignore a kind of operation."""
+    """Return the defect for replicas that ignore operations of `kind`, such as "read"."""
     return Defect(f"{kind}-not-handled", f"Replicas do not handle {kind}s", link="stored")
 
 
 def not_logged(kind: str) -> Defect:
-    """Return the defect that replicas do not log a kind of operation."""
+    """Return the defect for replicas that do not log operations of `kind`, such as "read"."""
     return Defect(f"{kind}-not-logged", f"Replicas do not log {kind}s", link="logged")
 
 
-# --- coordinators and their results ---------------------------------------------------------------
+# --- Coordinators and their results ---------------------------------------------------------------
 
 NO_QUORUM = Defect("no-quorum", "Coordinators log success without a quorum", link="counted")
 QUORUM_IGNORED = Defect(
@@ -229,11 +238,17 @@ WRONG_ROLE = Defect("wrong-role", "Results are logged in the wrong role")
 WRONG_ADDRESS = Defect("wrong-address", "Results are logged with the wrong address")
 
 
-# --- runs whose log does not count ----------------------------------------------------------------
+# --- Runs whose log does not count ----------------------------------------------------------------
 
 
 class Need(NamedTuple):
-    """What points need, in `words`, and the defect of a run that lacks it; None: it has no name."""
+    """A precondition for earning any points, such as a program that builds.
+
+    Attributes:
+        words: The precondition as a phrase for messages, such as "a run without a crash".
+        defect: The defect to report if the precondition is not met, or None to report none.
+        kind: The category of the reported cause.
+    """
 
     words: str
     defect: Defect | None = None

@@ -1,4 +1,4 @@
-"""Explains lost points: asks the detectors for the causes, and adds the lines that show them."""
+"""Run the detectors on each check that lost points, and attach their causes and evidence."""
 
 from collections.abc import Iterator, Sequence
 
@@ -19,18 +19,21 @@ from ringscope.grader.logs.course_log import CourseLog
 from ringscope.grader.logs.records import UNNAMED, Record
 from ringscope.phrasing import escape_undecoded
 
-#: The most causes of a check, and the most peers and keys in its explanation.
+#: The maximum number of causes per check, and of peers or keys that its explanation lists.
 MAX_CAUSES, MAX_NAMED = 6, 20
-#: The number of lines of each cause that come before all others as evidence.
+#: The number of log lines per cause that have priority when the evidence is shortened.
 LINES_PER_CAUSE = 6
 
 
 def explain_section(section: Section, log: CourseLog, live: LiveRun | None = None) -> Section:
-    """Return the section with causes in the explanation of each check that lost points.
+    """Return a copy of `section` with causes added to each check that lost points.
 
-    The evidence of these checks becomes the lines that show the causes, then the previous ones.
-    Checks without an explanation stay as they are.
-    live: the run that wrote the log; it settles what the log leaves open, and knows the code.
+    The log lines that show the causes are added to the check's evidence. Checks that have no
+    `explanation` are left unchanged.
+
+    Args:
+        live: The recorded run that wrote `log`, if available. It allows a more precise diagnosis,
+            with locations in the student's code.
     """
     if any(check.explanation and LostCheck.of(log, check).is_official for check in section.checks):
         log = store_defects.with_right_roles(log)
@@ -39,7 +42,10 @@ def explain_section(section: Section, log: CourseLog, live: LiveRun | None = Non
 
 
 def explain_crash(crash: Cause, live: LiveRun) -> Cause:
-    """Return a link that has broken before a `crash`, which may follow from it; else the crash."""
+    """Return an earlier membership defect that may have led to `crash`, or else `crash` itself.
+
+    The finding of the earlier defect also mentions the crash.
+    """
     is_followed = live.is_plain and live.log.test in MEMBERSHIP_TESTS
     if not (earlier := is_followed and before_crash(live)):
         return crash
@@ -75,7 +81,7 @@ def _explain(lost: LostCheck, live: LiveRun | None) -> Check:
 
 
 def _find_causes(lost: LostCheck, live: LiveRun | None) -> Iterator[Found]:
-    """Yield the causes of a lost check, the most specific first."""
+    """Yield the causes of a check's lost points, the most specific first."""
     for stage in STAGES:
         for found in stage.causes(lost, live):
             yield found
@@ -85,7 +91,7 @@ def _find_causes(lost: LostCheck, live: LiveRun | None) -> Iterator[Found]:
 
 
 def _told(found: Found, live: LiveRun | None) -> Cause:
-    """Return a cause as a part of a grade, with texts that can be encoded."""
+    """Convert a detector's result to the `Cause` stored in a grade, escaping invalid UTF-8."""
     detector, one = found
     lines = [shown.line if isinstance(shown, Record) else shown for shown in one.telling]
     line = next((LogEvidence(at, tick, escape_undecoded(text)) for at, tick, text in lines), None)
@@ -111,9 +117,10 @@ def _is_possible(reason: str, live: LiveRun | None) -> bool:
 
 
 def _in_code(cause: Cause, live: LiveRun, is_seen: bool) -> Cause:
-    """Return a cause with its place in the student's code.
+    """Return `cause` with its location in the student's code added, if that can be found.
 
-    is_seen: a single reason has proof.  One from a log is only the usual one for such a log.
+    `is_proven` means that the cause was observed directly. Otherwise a single reason is only the
+    usual explanation of such a log, so it is moved into the finding as "Perhaps ...".
     """
     place, origin, reasons = cause.place, "", [*cause.reasons]
     if cause.line and not place:
@@ -130,7 +137,10 @@ def _in_code(cause: Cause, live: LiveRun, is_seen: bool) -> Cause:
 def _evidence(
     causes: Sequence[LossCause], others: Sequence[LogEvidence]
 ) -> tuple[tuple[LogEvidence, ...], int]:
-    """Return at most `MAX_EVIDENCE` lines in the order of the file, and the number of others."""
+    """Choose at most `MAX_EVIDENCE` log lines to show, from `causes` and then from `others`.
+
+    Returns the chosen lines in file order, and the number of lines that were left out.
+    """
     first = [line for cause in causes for line in cause.lines[:LINES_PER_CAUSE]]
     rest = [line for cause in causes for line in cause.lines[LINES_PER_CAUSE:]]
     wanted = [*first, *((e.line, e.tick, e.text) for e in others), *rest]
@@ -140,7 +150,7 @@ def _evidence(
     return tuple(found[number] for number in shown), len(order) - len(shown)
 
 
-# --- hints for checks whose causes the log does not show ------------------------------------------
+# --- Hints for checks whose causes the log does not show ------------------------------------------
 
 _COMPARE = (
     "Compare the 'removed' lines with the 'Node failed' lines: which peer removed which, and when."
@@ -165,7 +175,7 @@ _HINTS = {
 
 
 def hint_for(lost: LostCheck) -> str:
-    """Return a hint for a check without causes: which lines of the log to read."""
+    """Return a general hint on which log lines to read, for a check where no cause was found."""
     if lost.log.test in ("create", "delete") and lost.part not in _HINTS:
         return _INVALID if lost.check.id == "delete.2" else _BALANCE
     return _HINTS.get(lost.part, _WINDOW)

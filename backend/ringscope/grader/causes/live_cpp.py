@@ -1,4 +1,4 @@
-"""What a run of C++ shows beyond its log: the variables of peers, and the lines that they ran."""
+"""Record a run of a student's C++, with the peers' variables and the call stack of each message."""
 
 import re
 from collections import defaultdict, deque
@@ -34,13 +34,18 @@ from ringscope.simulation.hosts.cpp_host import CppCall, CppHost
 from ringscope.simulation.inputs import RunInputs
 
 _LOGGING = wire.TEXT, wire.MEMBER, wire.RESULT
-#: So many functions may stand between the choice of a target and `ENsend`.
+#: The maximum number of helper functions between the line that chooses a target and `ENsend`.
 _HELPERS = 2
+#: The template's functions that call the student's code. They are not worth naming as callers.
 _OF_THE_LOOP = "nodeStart", "nodeLoop", "checkMessages"
 
 
 class LiveCppRun(LiveRun):
-    """A run of a folder of C++."""
+    """A recorded run of a student's C++ solution.
+
+    In a store test, the messages of the membership layer (MP1) are recorded only if `has_mp1` is
+    true.
+    """
 
     has_introducer = True
     names = OF_THE_COURSE
@@ -60,12 +65,12 @@ class LiveCppRun(LiveRun):
     }
 
     def __init__(self, inputs: RunInputs, has_mp1: bool = False) -> None:
-        # Most of a store's messages are gossip, and watching them would double the time.
+        # Most messages in a store test are gossip, and recording them would double the run time.
         self._has_mp1 = has_mp1 or course_test(inputs.scenario) in MEMBERSHIP_TESTS
         self._messages: dict[CppMessage, Sent] = {}
         self._by_text: dict[str, deque[tuple[Turn, bytes]]] = defaultdict(deque)
         super().__init__(inputs)
-        #: By the number of a line of the log, the turn and the calls that wrote it.
+        #: Maps the number of a log line to the turn and the call stack that wrote it.
         self._logged = {
             line.number: own.popleft()
             for line in self.log.lines
@@ -107,30 +112,33 @@ class LiveCppRun(LiveRun):
                 self.refused.append(Refused(tick, peer, target, size, stack, is_too_large, turn))
         if lines := [one for one in call.events if isinstance(one, PeerLogged)]:
             stacks = [one[-1] for one in call.records if one[0] in _LOGGING]
-            if len(stacks) != len(lines):  # a text for stats.log has no line
+            if len(stacks) != len(lines):  # Text for stats.log creates no line in dbg.log.
                 stacks = [b""] * len(lines)
             for line, stack in zip(lines, stacks, strict=True):
                 self._by_text[f"{line.address} [{line.tick}] {line.text}"].append((turn, stack))
 
     @cached_property
     def of_membership(self) -> Sequence[Sent]:
-        """Those of MP1's network."""
+        """The messages sent on the network of the membership layer (MP1)."""
         return self.gossip
 
     @cached_property
     def with_mp1(self) -> LiveRun:
-        """This run, or else another play of it."""
+        """This run if it recorded the membership messages, or else a repeated run that does."""
         return self if self._has_mp1 else LiveCppRun(self.inputs, has_mp1=True)
 
     def turn_of(self, record: Record) -> Turn | None:
-        """Return the turn that has logged a line; None for one of the course's driver."""
+        """Return the turn that logged `record`, or None if the course's driver logged it."""
         return self._logged.get(record.line.number, (None,))[0]
 
     def fields_of(self, message: Sent) -> dict[str, str]:
-        """Return the fields in its text; none if it is binary, or has another form."""
+        """Parse the payload as the text of the course's `Message` class, and return its fields.
+
+        The result is empty if the payload is binary or has a different format.
+        """
         return named_parts(message.payload.rstrip(b"\0").decode(errors="replace"))
 
-    # --- the code ---------------------------------------------------------------------------------
+    # --- The code ---------------------------------------------------------------------------------
 
     @cached_property
     def _texts(self) -> Mapping[str, str]:
@@ -138,7 +146,11 @@ class LiveCppRun(LiveRun):
         return {file: without_comments(text) for file, text in self.code.sources.modules.items()}
 
     def function(self, task: Task | str) -> Function:
-        """Return the first of the course's functions for a task that the student has kept."""
+        """Find the C++ function that is responsible for `task`, such as "receive".
+
+        Students may delete functions of the template, so several names are tried in order. If none
+        is defined, the result has an empty `place`.
+        """
         for name in self._FUNCTIONS[task]:
             for file, text in self._texts.items():
                 if found := re.search(
@@ -149,11 +161,14 @@ class LiveCppRun(LiveRun):
         return Function(self._FUNCTIONS[task][0].partition("::")[2])
 
     def handler(self, task: Task | str, message: Sent) -> Function:
-        """Return the function that gets all messages of its layer."""
+        """Return the function for `task`. In C++, one function handles every kind of message."""
         return self.function(task)
 
     def sender(self, message: Sent | Refused) -> str:
-        """Return the line that has chosen to send a message, and not that of a helper for all."""
+        """Return the `file:line` that decided to send `message`, or "" if it is unknown.
+
+        Helper functions that send messages for several callers are skipped.
+        """
         stacks = {one.stack for one in (*self.gossip, *self.of_store)} | {message.stack}
         places, others = self.code.lines.of(message.stack), [*map(self.code.lines.of, stacks)]
         for depth, place in enumerate(places[:_HELPERS], 1):
@@ -166,18 +181,21 @@ class LiveCppRun(LiveRun):
         return "".join(map(str, places[: _HELPERS + 1][-1:]))
 
     def writer(self, message: Sent) -> str:
-        """Return the line that gives a message to the network, or to a helper in a header."""
+        """Return the `file:line` that passed `message` to the network, skipping header files."""
         places = self.code.lines.of(message.stack)
         written = (str(one) for one in places if not one.file.endswith(".h"))
         return next(written, "") or self.sender(message)
 
     def logger(self, record: Record) -> str:
-        """Return the student's line that has called the logger."""
+        """Return the student's `file:line` that logged `record`, or "" if it is unknown."""
         stack = self._logged.get(record.line.number, (None, b""))[1]
         return "".join(map(str, self.code.lines.of(stack)[:1]))
 
     def decider(self, record: Record) -> str:
-        """Return the line that has decided on a result, and not that of a helper which logs all."""
+        """Return the `file:line` that decided the result logged in `record`, or "" if unknown.
+
+        If a shared logging helper wrote the record, this is the line that called the helper.
+        """
         places = self.code.lines.of(self._logged.get(record.line.number, (None, b""))[1])
         others = map(self.code.lines.of, {stack for _, stack in self._logged.values()})
         if len(places) > 1 and places[1].function != self.function("serve").name:
@@ -187,14 +205,20 @@ class LiveCppRun(LiveRun):
         return "".join(map(str, places[:1]))
 
     def caller(self, place: str) -> str:
-        """Return the line from which all messages of a line come, if it is not the template's."""
+        """Return the `file:line` of the only caller of the sending code at `place`.
+
+        Returns "" if there are no or several callers, or if the caller is the template's main loop.
+        """
         stacks = map(self.code.lines.of, {one.stack for one in (*self.gossip, *self.of_store)})
         callers = {outer for one in stacks for inner, outer in pairwise(one) if str(inner) == place}
         only = callers.pop() if len(callers) == 1 else None
         return str(only) if only and only.function not in _OF_THE_LOOP else ""
 
     def lines_with(self, pattern: str) -> Sequence[Line]:
-        """Return the student's lines with `pattern`, but for those of the other assignment."""
+        """Return the student's source lines that match the regular expression `pattern`.
+
+        A membership test skips the files of `MP2Node`, and a store test skips those of `MP1Node`.
+        """
         other = "MP2Node" if self.log.test in MEMBERSHIP_TESTS else "MP1Node"
         lines = self.code.lines
         return [
@@ -206,15 +230,21 @@ class LiveCppRun(LiveRun):
         ]
 
     def with_branch(self, cause: Cause) -> Cause:
-        """Repeat the run with probes, which takes some seconds; see `branches`."""
+        """Return `cause` with the C++ condition or jump that explains it, if one is found.
+
+        This repeats the run with instrumented code, which takes several seconds.
+        """
         from ringscope.grader.causes.branches.advice import with_branch
 
         return with_branch(cause, self)
 
     def origin(self, line: LogEvidence) -> tuple[str, str]:
-        """Return the place of the call that logged a line, and a sentence on its callers."""
+        """Return the `file:line` that wrote a log line, and a sentence that names its callers.
+
+        Both strings are empty if the location is unknown, or if the template wrote the line.
+        """
         if any(one.line.number == line.line for one in self.log.records.of(StartedRecord)):
-            return "", ""  # the template logs it
+            return "", ""  # The template logs this line, not the student.
         turn, stack = self._logged.get(line.line, (None, b""))
         if not (turn and (where := self.code.lines.origin(stack))):
             return "", ""

@@ -1,4 +1,7 @@
-"""What a run of the student's own code shows beyond its log: messages, lists, tables and lines."""
+"""Run a student's code and record what its log omits: messages, member lists and stored keys.
+
+`LiveRun` does this for a Python node, and `live_cpp.LiveCppRun` for C++.
+"""
 
 import re
 from bisect import bisect_right
@@ -29,13 +32,13 @@ from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import deferred_gc
 
-#: Calls, messages and variables are kept for this many ticks after the course's first crash.  By
-#: then each of its tests has made its last step.
+#: Calls, messages and variables are recorded for this many ticks after the course's first crash. By
+#: then, each of the course's tests has made its last step.
 OBSERVED_TICKS = 260
 
 
 class Entry(NamedTuple):
-    """An entry of `memberList`; a field that the student has taken out is -1."""
+    """An entry in a C++ peer's `memberList`. A field is -1 if the student has deleted it."""
 
     heartbeat: int
     timestamp: int
@@ -45,7 +48,11 @@ class Entry(NamedTuple):
 
 
 class View:
-    """The `inGroup`, `heartbeat` and `memberList` of a peer, from the driver's `VARIABLES`."""
+    """A snapshot of a C++ peer's variables `inGroup`, `heartbeat` and `memberList`.
+
+    `numbers` is the driver's `VARIABLES` record: `inGroup`, `heartbeat`, and then the id, heartbeat
+    and timestamp of each list entry.
+    """
 
     def __init__(self, numbers: Sequence[int] = (0, -1)) -> None:
         self._numbers = numbers
@@ -53,23 +60,26 @@ class View:
         self.ids = numbers[2::3]
 
     def entry(self, member: int) -> Entry | None:
-        """Return the first entry of a member."""
+        """Return the first list entry for `member`, or None if the member is not listed."""
         if member not in self.ids:
             return None
         at = 3 + 3 * self.ids.index(member)
         return Entry(self._numbers[at], self._numbers[at + 1])
 
 
-#: Of a node in Python, and of a peer that has not started.
+#: The placeholder view of a Python node, or of a peer that has not started.
 UNSEEN = View()
 
 
 @dataclass(slots=True, eq=False)
 class Sent:
-    """A message.  Only C++ has the fields from `payload` on.
+    """A message that a peer sent. The fields from `payload` on are filled in only for C++.
 
-    transaction: the client's operation that it is for; 0: none.
-    origin: the turn that sent it; turn: the one that handled it.
+    Attributes:
+        transaction: The number of the client operation that the message belongs to, or 0 if none.
+        stack: The encoded call stack at the time of sending.
+        origin: The turn that sent the message.
+        turn: The turn that handled the message, or None if no turn was seen to handle it.
     """
 
     tick: int
@@ -84,25 +94,34 @@ class Sent:
 
     @property
     def name(self) -> str:
-        """Its kind for a sentence, in quotes if it could be taken for a word."""
-        if self.kind in ("MP1", "MP2"):  # C++ whose kind cannot be told
+        """The message's kind for use in a sentence. It is quoted unless it is in upper case."""
+        if self.kind in ("MP1", "MP2"):  # The kind of this C++ message is unknown.
             return "a message"
         return self.kind if self.kind.isupper() else f'"{self.kind}"'
 
     @property
     def arrival(self) -> int:
-        """The tick in which it arrives; what `updateRing` sends does so at once."""
+        """The tick in which the message was handled, or else the tick after it was sent.
+
+        A message sent by `updateRing` arrives in the same tick.
+        """
         return self.turn.tick if self.turn else self.tick + 1
 
     @property
     def view(self) -> View:
-        """The variables of its sender, after the turn that sent it."""
+        """The sender's variables at the end of the turn that sent this message."""
         return self.origin.after if self.origin else UNSEEN
 
 
 @dataclass(slots=True, eq=False)
 class Turn:
-    """A call of C++, or its part that has `handled` one message, and the variables around it."""
+    """One call into a peer's C++ code, or the part of a call that handled one message.
+
+    Attributes:
+        handled: The message that the peer handled, if any.
+        before: The peer's variables at the start of the turn.
+        after: The peer's variables at the end of the turn.
+    """
 
     tick: int
     peer: int
@@ -115,7 +134,7 @@ class Turn:
 
     @property
     def doing(self) -> str:
-        """When it was and what it handled, as the beginning of a sentence."""
+        """The start of a sentence about this turn, such as "At tick 7 peer 2 takes its turn"."""
         if one := self.handled:
             sender = "itself" if one.source == self.peer else f"peer {one.source}"
             return f"At tick {self.tick} peer {self.peer} handles {one.name} from {sender}"
@@ -123,7 +142,7 @@ class Turn:
 
 
 class Refused(NamedTuple):
-    """A message that the course's network did not take, for its size or else its address."""
+    """A message that the course's network rejected as too large or as wrongly addressed."""
 
     tick: int
     source: int
@@ -135,7 +154,7 @@ class Refused(NamedTuple):
 
 
 class Copy(NamedTuple):
-    """A change of a key in the table of a peer; a `value` of None: it is gone."""
+    """A change to one key in a peer's hash table. `value` is None if the key was deleted."""
 
     tick: int
     peer: int
@@ -144,7 +163,10 @@ class Copy(NamedTuple):
 
 
 class Function(NamedTuple):
-    """A function of the student.  `place`: its first line, as `file:line`; "": it is missing."""
+    """A function in the student's code.
+
+    `place` is the `file:line` of its definition, or "" if no definition was found.
+    """
 
     name: str
     place: str = ""
@@ -152,21 +174,28 @@ class Function(NamedTuple):
 
 
 class Line(NamedTuple):
-    """A line of the student's code: its `place` as `file:line`, and its text in backticks."""
+    """A line of the student's code. `place` is its `file:line`, `quote` its text in backticks."""
 
     place: str
     quote: str
 
 
 class LiveRun:
-    """A run of a node in Python, played once when it is made, up to its first error.
+    """A recorded run of a student's Python node, and the base class for recorded C++ runs.
 
-    gossip, of_store: the messages of the two layers.  A node in Python may use either for both.
-    turns: by peer.  A node has none, since its log shows its members as they are.
-    rings: by peer, each tick in which its `ring` changed, and the peers in it.
-    has_introducer: peers join by the course's JOINREQ and JOINREP, and write the log themselves.
-    is_plain: it has only the faults of the course's test, so that no other can break a link.
-    is_calm: besides, no message is lost, but to crashed peers.
+    The constructor runs the scenario to its end, or to the first error.
+
+    Attributes:
+        end: The last tick for which messages and turns are recorded.
+        gossip: The messages of the membership layer.
+        of_store: The messages of the store layer. A Python node may use either layer for either
+            purpose.
+        turns: The turns of each peer. A Python node has none, as its log shows its true members.
+        rings: For each peer, a (tick, peers in the ring) pair for every change of its `ring`.
+        has_introducer: Whether peers join with the course's JOINREQ and JOINREP messages and write
+            the log themselves. This is true for C++.
+        is_plain: Whether the run has no faults apart from those of the course's test.
+        is_calm: Whether `is_plain` holds and only messages to crashed peers are lost.
     """
 
     has_introducer = False
@@ -205,7 +234,7 @@ class LiveRun:
         self.log = CourseLog(str(course_test(scenario)), written.lines, conditions)
 
     def _watch(self, cluster: Cluster) -> bool:
-        """Prepare to see what only this kind of peer tells; return whether a trace is needed."""
+        """Install any recording hooks on `cluster`, and return whether it must trace messages."""
         return True
 
     def _on_event(self, event: AnyEvent) -> None:
@@ -224,52 +253,55 @@ class LiveRun:
             case NodeFailed() | InvariantViolated():
                 self.errors.append(event)
 
-    # --- the run ----------------------------------------------------------------------------------
+    # --- The run ----------------------------------------------------------------------------------
 
     @cached_property
     def of_membership(self) -> Sequence[Sent]:
-        """The messages by which peers may learn of each other."""
+        """The messages that may carry membership updates. For a Python node, any message may."""
         return sorted([*self.gossip, *self.of_store], key=lambda one: one.tick)
 
     @property
     def with_mp1(self) -> "LiveRun":
-        """This run with each message and turn of MP1, which a test of the store leaves out."""
+        """This run with its membership messages recorded. Only C++ store tests omit them."""
         return self
 
     def view(self, tick: int, peer: int) -> View:
-        """Return the variables of a peer at the end of a tick."""
+        """Return the variables of `peer` after `tick`, or `UNSEEN` before its first turn."""
         turns = self.turns[peer]
         taken = bisect_right(turns, tick, key=lambda turn: turn.tick)
         return turns[taken - 1].after if taken else UNSEEN
 
     def ring(self, tick: int, peer: int) -> Sequence[int] | None:
-        """Return the `ring` of a peer at the end of a tick; None if it cannot be seen."""
+        """Return the ring of `peer` at the end of `tick`, or None if none was recorded by then."""
         rings = self.rings[peer]
         made = bisect_right(rings, tick, key=itemgetter(0))
         return rings[made - 1][1] if made else None
 
     def changes(self, peer: int, member: int) -> list[Turn]:
-        """Return the turns in which a peer has added, changed or erased the entry of a member."""
+        """Return the turns in which `peer` added, changed or erased its list entry for `member`."""
         turns = (one for one in self.turns[peer] if one.before is not one.after)
         return [one for one in turns if one.before.entry(member) != one.after.entry(member)]
 
     @cached_property
     def shows_lists(self) -> bool:
-        """Whether members are in `memberList`; a student may keep them elsewhere."""
+        """Whether any peer has other members in `memberList`. Some students use their own list."""
         return any({*one.after.ids} - {peer} for peer, own in self.turns.items() for one in own)
 
     def turn_of(self, record: Record) -> Turn | None:
-        """Return the turn that has logged a line."""
+        """Return the turn that logged `record`. Python nodes have no turns, so this is None."""
         return None
 
     def fields_of(self, message: Sent) -> dict[str, str]:
-        """Return the fields of a message, if it has the text of the course's `Message`."""
+        """Return the fields of a message in the course's C++ text format. Empty for Python."""
         return {}
 
-    # --- the code ---------------------------------------------------------------------------------
+    # --- The code ---------------------------------------------------------------------------------
 
     def function(self, task: Task | str) -> Function:
-        """Return the student's function for a task, or that of a name."""
+        """Find the student's method for `task`, such as "join", or else the method of that name.
+
+        If the method is not defined, the result has an empty `place`.
+        """
         name = self._FUNCTIONS.get(task, (task,))[0]
         modules = self.code.sources.modules if self.code.sources else {}
         for file, text in modules.items():
@@ -278,11 +310,14 @@ class LiveRun:
         return Function(name)
 
     def handler(self, task: Task | str, message: Sent) -> Function:
-        """Return the function that handles a message."""
+        """Return the student's `on_<kind>` method that handles `message`."""
         return self.function(f"on_{message.kind}")
 
     def sender(self, message: Sent | Refused) -> str:
-        """Return the place of the code that has sent a message; "" if it is not known."""
+        """Return the `file:line` of the `send` call for this kind of message, or "" if unknown.
+
+        The location is known only if exactly one such call is in the source code.
+        """
         modules = self.code.sources.modules if self.code.sources else {}
         call = rf"""\bsend\(.*["']{re.escape(getattr(message, "kind", ""))}["']"""
         places = [
@@ -293,34 +328,37 @@ class LiveRun:
         return places[0] if len(places) == 1 else ""
 
     def writer(self, message: Sent) -> str:
-        """Return the place of the code that has put a message together; "" if it is not known."""
+        """Return the `file:line` that built `message`. Only C++ runs know it, so this is ""."""
         return ""
 
     def logger(self, record: Record) -> str:
-        """Return the place of the code that has logged a line; "" if it is not known."""
+        """Return the `file:line` that logged `record`. Only C++ runs know it, so this is ""."""
         return ""
 
     def decider(self, record: Record) -> str:
-        """Return the place of the code that has decided on a result; "" if it is not known."""
+        """Return the `file:line` that decided a logged result. It is "" except in C++ runs."""
         return ""
 
     def caller(self, place: str) -> str:
-        """Return the only place from which a line that sends is reached; "" if there is none."""
+        """Return the only `file:line` that calls the code at `place`. It is "" except for C++."""
         return ""
 
     def lines_with(self, pattern: str) -> Sequence[Line]:
-        """Return the student's lines of C++ for this test in which `pattern` is found."""
+        """Return the student's C++ lines that match the regex `pattern`. Empty for Python."""
         return []
 
     def with_branch(self, cause: Cause) -> Cause:
-        """Return a cause with the condition or jump that explains it, if one is found."""
+        """Return `cause` unchanged. C++ runs override this to add the branch that explains it."""
         return cause
 
     def origin(self, line: LogEvidence) -> tuple[str, str]:
-        """Return the place of the code that logged a line, and a sentence on what it was doing."""
+        """Return the `file:line` that wrote a log line, and a sentence that names its callers.
+
+        Only C++ runs know these, so both strings are empty here.
+        """
         return "", ""
 
 
 def place_of(file: str, text: str, offset: int) -> str:
-    """Return `file:line` for an offset in the text of a file."""
+    """Return the location `file:line` of the character at `offset` in the file's `text`."""
     return f"{file}:{text.count(chr(10), 0, offset) + 1}"

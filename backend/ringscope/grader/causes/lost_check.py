@@ -1,7 +1,7 @@
-"""A check that lost points, and the causes that detectors find for that.
+"""The input and the output of a detector: `LostCheck` and `LossCause`.
 
-A finding says only what the log shows.  Its reasons are all the usual defects that write such a
-log, so there is a single one only if the log excludes the others.
+The *finding* of a cause states only what the log shows. Its *reasons* list all the usual mistakes
+that produce such a log. So a cause has a single reason only if the log rules out the others.
 """
 
 from collections.abc import Iterable, Iterator, Sequence, Sized
@@ -27,12 +27,13 @@ from ringscope.grader.logs.records import (
 )
 from ringscope.phrasing import pluralize, verb
 
-#: A coordinator with this many server lines for one request did not log them for itself: its
-#: replicas log with the wrong address.
+#: If this many server lines of one request have the coordinator's address, then the replicas
+#: probably log with the wrong address.
 MANY_OWN_LINES = 2
-#: The share of cases from which on a pattern is a defect of the code, not bad luck.
+#: A pattern that occurs in at least this share of the cases counts as a defect, not as chance.
 NEARLY_ALL = 0.8
-#: By strict check: the steps that it is about.  The part of an official check is its step.
+#: The steps of the read or update test that each strict check covers. An official check covers the
+#: one step that it is named after.
 _STEPS = {
     "value": ("1", "2", "3.2", "4"),
     "replicas": ("1", "2"),
@@ -49,12 +50,17 @@ Evidence = Sequence[Record | LogLine]
 
 
 class LossCause:
-    """A `Cause`, and the log lines that show it.
+    """A detector's diagnosis of why points were lost, with the log lines that support it.
 
-    reasons: a text is the only one.
-    peers, keys: those involved; None: those of the evidence.
-    telling: the lines that show it best; by default the evidence.
-    tick: where it shows, if no line does.
+    Args:
+        finding: What the log or the run shows, in sentences.
+        reasons: The mistakes that could explain the finding. A string is a single reason.
+        peers: The peers involved. By default, the peers that logged the evidence.
+        keys: The keys involved. By default, the keys in the evidence.
+        telling: The lines that show the problem best. The first of them, or else the first line of
+            the evidence, is quoted to the student.
+        place: The `file:line` in the student's code, if known.
+        tick: The tick in which the problem shows. It is used if there is no line to quote.
     """
 
     def __init__(
@@ -88,7 +94,13 @@ class LossCause:
 
 
 class LostCheck(NamedTuple):
-    """A check that lost points, and its log.  `part`: its id without the test (`join`, `3.2`)."""
+    """A grading check that lost points, together with the log that it was applied to.
+
+    Attributes:
+        is_official: Whether the check is from the official rubric rather than the strict one.
+        part: The check's id without the name of the test, such as "join" or "3.2".
+        names: The names of the student's functions, for use in advice.
+    """
 
     log: CourseLog
     check: Check
@@ -98,19 +110,19 @@ class LostCheck(NamedTuple):
 
     @classmethod
     def of(cls, log: CourseLog, check: Check, names: Names = OF_THE_COURSE) -> "LostCheck":
-        """Return the lost check, with its rubric and part from the id of `check`."""
+        """Create a `LostCheck`, deriving `is_official` and `part` from the id of `check`."""
         is_official = not check.id.startswith("strict.")
         part = check.id.split(".", 1 if is_official else 2)[-1]
         return cls(log, check, is_official, part, names)
 
     @property
     def lines(self) -> Sequence[LogLine]:
-        """The lines that its rubric reads."""
+        """The log lines that this check reads. An official check sees only what `grep` prints."""
         return self.log.printed if self.is_official else self.log.lines
 
     @property
     def requests(self) -> Iterator[tuple[LoggedRequest, str]]:
-        """The requests that it is about, each with its name for sentences."""
+        """The client requests that this check covers, each with a description for messages."""
         log = self.log
         if log.test in ("read", "update"):
             for step in _STEPS.get(self.part, (self.part,)):
@@ -124,22 +136,28 @@ class LostCheck(NamedTuple):
                 yield request, _name(request)
 
     def must_fail(self, request: LoggedRequest) -> bool:
-        """Return whether the request is step 3.1, for which two of three replicas have failed."""
+        """Return whether `request` is step 3.1, which must fail as two of its replicas are down."""
         return self.log.test in ("read", "update") and request is self.log.steps["3.1"]
 
     def wants_outcome(self, request: LoggedRequest, result: ResultRecord) -> bool:
-        """Return whether the check looks at lines with this outcome; an official one has one."""
+        """Return whether this check looks at lines with the outcome (success or fail) of `result`.
+
+        A strict check looks at both outcomes. An official check looks at only one per request.
+        """
         wants_fails = self.must_fail(request) or (request.key == INVALID_KEY and self.part != "1")
         return not self.is_official or result.ok != wants_fails
 
     def is_counted(self, request: LoggedRequest, result: ResultRecord) -> bool:
-        """Return whether the check counts this line: a success in a step needs the value, too."""
+        """Return whether this check counts the log line `result` for `request`.
+
+        In the official read and update tests, a success line must also contain the right value.
+        """
         needs_value = self.is_official and result.ok and self.log.test in ("read", "update")
         has_value = (request.operation.value or "") in result.line.text
         return self.wants_outcome(request, result) and (has_value or not needs_value)
 
     def replies_needed(self, request: LoggedRequest) -> int:
-        """Return the number of replicas whose lines the check needs for a request."""
+        """Return how many replicas must log a reply to `request` for this check to pass."""
         log = self.log
         if self.must_fail(request):
             return 0
@@ -148,7 +166,7 @@ class LostCheck(NamedTuple):
         return log.copies - (after_failure or is_lenient or self.part in ("value", "stored"))
 
     def may_have_surplus(self, request: LoggedRequest) -> bool:
-        """Return whether a line too many for this request can be what the check lost points for."""
+        """Return whether extra result lines for `request` could be why this check failed."""
         if not self.is_official:
             return True
         most = RESULT_LINES
@@ -157,12 +175,12 @@ class LostCheck(NamedTuple):
         return sum(self.is_counted(request, r) for r in (*request.replies, *request.results)) > most
 
     def lines_containing(self, phrase: str) -> list[LogLine]:
-        """Return the lines with a phrase, which is in lower case; capitals do not matter."""
+        """Return the log lines that contain `phrase`, ignoring case. Pass it in lower case."""
         found = containing(phrase)
         return [line for line in self.lines if found(line.text)]
 
     def stray_lines(self, phrase: str, *types: type[AnyRecord]) -> list[LogLine]:
-        """Return the lines with a phrase that are not records of the given types."""
+        """Return the log lines that contain `phrase` but do not parse as one of the `types`."""
         return [
             line
             for line in self.lines_containing(phrase)
@@ -177,7 +195,12 @@ def _name(request: LoggedRequest) -> str:
 def misread_lines(
     lost: LostCheck, phrase: str, what: str, *types: type[AnyRecord]
 ) -> Iterator[LossCause]:
-    """Yield a cause if lines that are not records of these types contain the grader's phrase."""
+    """Yield a cause if the official grader miscounts debug output that contains `phrase`.
+
+    Args:
+        what: What the grader takes such a line for, such as "join".
+        types: The record types whose lines may rightly contain the phrase.
+    """
     strays = lost.stray_lines(phrase, *types)
     if lost.is_official and strays:
         words, them = ("words", "them") if " " in phrase else ("word", "that word")
@@ -199,17 +222,20 @@ def request_cause(
     telling: Evidence = (),
     peers: Iterable[int] | None = None,
 ) -> LossCause:
-    """Return a cause with all lines of a request as evidence; `peers`: None for its coordinator."""
+    """Create a `LossCause` whose evidence is all log lines of `request`.
+
+    `peers` defaults to the request's coordinator.
+    """
     involved = [request.coordinator] if peers is None else peers
     return LossCause(defect, finding, reasons, request.lines(), involved, telling=telling)
 
 
 def has_one_address(request: LoggedRequest) -> bool:
-    """Return whether the replicas' lines, several, all have the coordinator's address."""
+    """Return whether `request` has several replica lines, all with the coordinator's address."""
     own = [reply for reply in request.replies if reply.peer == request.coordinator]
     return len(own) >= MANY_OWN_LINES and len(own) == len(request.replies)
 
 
 def nearly_all(some: Sized, cases: Sized) -> bool:
-    """Return whether `some` are nearly all of the cases, and not none."""
+    """Return whether `matching` is not empty and at least 80% as long as `cases`."""
     return len(some) >= max(1, NEARLY_ALL * len(cases))

@@ -1,4 +1,4 @@
-"""Defects of a membership protocol that mark its whole log."""
+"""Detectors for membership defects that affect the whole log, rather than single members."""
 
 import re
 from collections.abc import Iterator
@@ -25,15 +25,15 @@ from ringscope.grader.logs.records import (
 )
 from ringscope.phrasing import capitalize, peer_set
 
-#: Ticks after which the course's template removes a silent member.
+#: The number of silent ticks after which the course's template removes a member.
 TREMOVE = 20
-#: Entries that are never renewed live equally long, give or take this many ticks.
+#: Entries that are never refreshed all expire at the same age, give or take this many ticks.
 JITTER = 2
 _SHORT_ADDRESS = re.compile(r"Node -?\d+:")
 
 
 def no_group(lost: LostCheck) -> Iterator[LossCause]:
-    """No peer logs that it adds or removes another one."""
+    """Detect that no peer ever logs adding or removing another peer."""
     if lost.log.is_idle:
         yield LossCause(
             defects.NO_GROUP,
@@ -51,7 +51,7 @@ def no_group(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def short_addresses(lost: LostCheck) -> Iterator[LossCause]:
-    """Removals are logged with addresses as getAddress writes them, which the grader misses."""
+    """Detect removals logged with short addresses (`1:0`), which the official grader misses."""
     removals = lost.log.records.of(RemovedRecord)
     short = [one for one in removals if _SHORT_ADDRESS.search(one.line.text)]
     if lost.is_official and nearly_all(short, removals):
@@ -65,7 +65,7 @@ def short_addresses(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def unknown_members(lost: LostCheck) -> Iterator[LossCause]:
-    """Members were added or removed whose address no peer has."""
+    """Detect joins or removals of an address that belongs to no peer."""
     records, peers = lost.log.records, lost.log.group.members
     joins = lost.part == "join"
     changes = records.of(JoinedRecord) if joins else records.of(RemovedRecord)
@@ -74,7 +74,7 @@ def unknown_members(lost: LostCheck) -> Iterator[LossCause]:
         return
     after_failure = any(one.tick > (lost.log.group.first_failure or 0) for one in unknown)
     if lost.part in ("completeness", "latency") and not after_failure:
-        return  # these lines do not stand for the removals that are missing
+        return  # These lines came before the failure, so they are not the missing removals.
     reasons = [
         "an address or an entry is uninitialised or freed, as when a loop goes on after erase(it)",
         "a message is read in another layout or length than it was written",
@@ -92,7 +92,7 @@ def unknown_members(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def swapped_addresses(lost: LostCheck) -> Iterator[LossCause]:
-    """Failed peers seem to remove the live ones."""
+    """Detect swapped addresses in removal lines, so that failed peers seem to remove live ones."""
     group, removals = lost.log.group, lost.log.records.of(RemovedRecord)
     swapped = [r for r in removals if not group.is_alive(r.peer, r.tick) and r.member != r.peer]
     if nearly_all(swapped, removals):
@@ -105,7 +105,7 @@ def swapped_addresses(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def self_removals(lost: LostCheck) -> Iterator[LossCause]:
-    """Peers log that they remove themselves."""
+    """Detect peers that log their own removal."""
     group, removals = lost.log.group, lost.log.records.of(RemovedRecord)
     own = [one for one in removals if one.member == one.peer]
     if not own:
@@ -128,7 +128,10 @@ def self_removals(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def never_in_group(lost: LostCheck) -> Iterator[LossCause]:
-    """Only the introducer looks for timeouts, and it hears of no other peer."""
+    """Detect that only the introducer removes members, and that it removes nearly all live ones.
+
+    This suggests that the other peers never entered the group.
+    """
     group = lost.log.group
     removed = {one.member for one in group.false_removals}
     if set(group.removals) == {INTRODUCER} and nearly_all(removed, group.members):
@@ -145,7 +148,7 @@ def never_in_group(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def only_first_members(lost: LostCheck) -> Iterator[LossCause]:
-    """Each peer adds members in one tick only, that of its JOINREP."""
+    """Detect that peers add members in a single tick only, probably from the join reply."""
     group = lost.log.group
     added = [
         [joined for member, joined in group.joins.get(peer, {}).items() if member != peer]
@@ -168,7 +171,7 @@ def only_first_members(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def short_timeout(lost: LostCheck) -> Iterator[LossCause]:
-    """Live members are removed before any timestamp can be as old as the usual timeout."""
+    """Detect that a live member is removed before the usual timeout can have expired."""
     false = lost.log.group.false_removals
     if false and false[0].tick < TREMOVE - JITTER and counts_false_removals(lost):
         reasons = [
@@ -176,7 +179,7 @@ def short_timeout(lost: LostCheck) -> Iterator[LossCause]:
             wording.WRONG_AGE,
             wording.NOT_RENEWED,
         ]
-        if not _is_heard_again(lost, false[0]):  # then a longer timeout may not help
+        if not _is_heard_again(lost, false[0]):  # A longer timeout may not help then.
             reasons.append("no heartbeats reach the peer, as when gossip never chooses it")
         yield LossCause(
             defects.LIVE_REMOVED,
@@ -189,7 +192,7 @@ def short_timeout(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def _is_heard_again(lost: LostCheck, removed: RemovedRecord) -> bool:
-    """Return whether the peer adds the member again, which shows that news of it arrives."""
+    """Return whether the peer later adds the member again, which shows that its updates arrive."""
     return any(
         (one.peer, one.member) == (removed.peer, removed.member) and one.line > removed.line
         for one in lost.log.records.of(JoinedRecord)
@@ -197,7 +200,7 @@ def _is_heard_again(lost: LostCheck, removed: RemovedRecord) -> bool:
 
 
 def never_renewed(lost: LostCheck) -> Iterator[LossCause]:
-    """All entries are removed at the same age."""
+    """Detect that live members are all removed at about the same age, as if never refreshed."""
     group = lost.log.group
     entries = [joined for added in group.joins.values() for joined in added.values()]
     entries = [joined for joined in entries if joined.member != joined.peer]
@@ -225,7 +228,7 @@ def never_renewed(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def never_erased(lost: LostCheck) -> Iterator[LossCause]:
-    """A peer logs the same removal in one tick after the other, without a join between them."""
+    """Detect peers that log the same removal in consecutive ticks, with no join in between."""
     records = lost.log.records
     removals = records.of(RemovedRecord)
     gone = {(one.peer, one.member, one.tick) for one in removals}

@@ -1,4 +1,4 @@
-"""Causes in the members that peers added and removed."""
+"""Detectors for missing, late, repeated or wrong joins and removals in a membership log."""
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
@@ -28,9 +28,9 @@ from ringscope.grader.logs.records import (
 )
 from ringscope.phrasing import capitalize, join_words, peer_set, pluralize, pronoun, verb
 
-#: The peer that all others ask to join.
+#: The peer to which all other peers send their join requests.
 INTRODUCER = 1
-#: The most failed peers for which the cause names the survivors that did not remove them.
+#: The maximum number of failed peers for which missing removals are reported.
 MAX_UNNOTICED = 3
 
 
@@ -46,7 +46,7 @@ _COMES_BACK = (
 
 
 def other_number_of_peers(lost: LostCheck) -> Iterator[LossCause]:
-    """The course's grader is made for ten peers."""
+    """Detect a log that does not have the ten peers that the official grader expects."""
     peers = lost.log.group.peers
     created = lost.log.records.of(CreatedRecord)
     if lost.is_official and created and peers != COURSE_PEERS and lost.log.conditions.peers is None:
@@ -58,7 +58,7 @@ def other_number_of_peers(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def lost_beginning(lost: LostCheck) -> Iterator[LossCause]:
-    """The log was reopened during the run, which deleted its beginning."""
+    """Detect a log whose beginning is missing, usually because the file was opened again."""
     records = lost.log.records
     first = next(iter(records), None)
     if first is not None and not records.of(CreatedRecord) and first.tick > 0:
@@ -79,7 +79,7 @@ def lost_beginning(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def no_joins(lost: LostCheck) -> Iterator[LossCause]:
-    """No peer logs any join."""
+    """Detect that no peer logs any join."""
     log = lost.log
     if log.group.peers > 1 and not log.records.of(JoinedRecord) and log.records.last is not None:
         yield LossCause(
@@ -90,7 +90,7 @@ def no_joins(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def unnamed_observers(lost: LostCheck) -> Iterator[LossCause]:
-    """Join lines have no address in front, because the log was reopened."""
+    """Detect join lines that lack the logging peer's address, as after reopening the log."""
     unnamed = [joined for joined in lost.log.records.of(JoinedRecord) if joined.peer == UNNAMED]
     if unnamed:
         yield LossCause(
@@ -107,7 +107,7 @@ def unnamed_observers(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def peers_without_members(lost: LostCheck) -> Iterator[LossCause]:
-    """Some peers never added another one, although others did."""
+    """Detect that some peers never log adding another peer, although the rest do."""
     group = lost.log.group
     joins = group.joins
     lonely = [peer for peer in group.members if not set(joins.get(peer, {})) - {peer}]
@@ -142,7 +142,7 @@ def _times_joined(lost: LostCheck, peer: int) -> list[JoinedRecord]:
 
 
 def missing_pairs(lost: LostCheck) -> Iterator[LossCause]:
-    """Peers added some of the others, but not all."""
+    """Detect peers that log the joins of some other peers, but not of all."""
     group = lost.log.group
     known = {
         peer: {member for member in added if member in group.members} | {peer}
@@ -178,7 +178,7 @@ def _last_joins(lost: LostCheck, observers: list[int]) -> list[LogLine]:
 
 
 def late_joins(lost: LostCheck) -> Iterator[LossCause]:
-    """Members were added only after the first failure."""
+    """Detect joins that are logged only after the first failure (strict checks only)."""
     group = lost.log.group
     first = min(
         (failure.tick for failure in group.failures), default=lost.log.conditions.crash_tick
@@ -203,12 +203,12 @@ def late_joins(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def debug_joins(lost: LostCheck) -> Iterator[LossCause]:
-    """Debug output contains the grader's word for joins."""
+    """Detect debug output with the word "joined", which the official grader counts as a join."""
     return misread_lines(lost, "joined", "join", JoinedRecord)
 
 
 def no_failure(lost: LostCheck) -> Iterator[LossCause]:
-    """No peer failed in the log."""
+    """Detect a log in which no peer fails, although the test should have crashed one."""
     log = lost.log
     if not log.records.of(FailedRecord) and log.records.last_tick >= log.conditions.crash_tick:
         yield LossCause(
@@ -219,7 +219,7 @@ def no_failure(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def many_failures(lost: LostCheck) -> Iterator[LossCause]:
-    """Several peers failed where the grader expects one."""
+    """Detect that several peers fail in a test where the official grader expects one failure."""
     failed = lost.log.records.of(FailedRecord)
     if lost.is_official and lost.log.test != "multifailure" and len(failed) > 1:
         yield LossCause(
@@ -232,7 +232,7 @@ def many_failures(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def no_removals(lost: LostCheck) -> Iterator[LossCause]:
-    """No peer logs a removal."""
+    """Detect that no removal is logged at all, although a peer failed."""
     log = lost.log
     if log.group.failures and not log.records.of(RemovedRecord):
         end = log.conditions.ticks - 1 if log.stopped_at is None else log.stopped_at
@@ -249,7 +249,7 @@ def no_removals(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def _why_not_removed(lost: LostCheck, *likely: str) -> list[str]:
-    """Return the reasons for missing removals that the log leaves, after the `likely` ones."""
+    """Return the possible reasons for missing removals: `likely`, and others that fit the log."""
     log = lost.log
     reasons = [*likely, wording.STAYS_FRESH, wording.UNLOGGED_REMOVAL]
     if not any(len(added) > 1 for peer, added in log.group.joins.items() if peer != INTRODUCER):
@@ -260,14 +260,17 @@ def _why_not_removed(lost: LostCheck, *likely: str) -> list[str]:
 
 
 def _kind_of_silence(lost: LostCheck) -> CauseKind:
-    """A log without the driver's time line does not show that the program went on."""
+    """Return "unseen-stop" if the program may have stopped early without a trace, or else "".
+
+    Only the driver's periodic time line, or a later line, proves that the program kept running.
+    """
     records = lost.log.records
     may_have_stopped = not records.of(TimeRecord) and records.last_tick < TIME_LINE_INTERVAL
     return "unseen-stop" if may_have_stopped else ""
 
 
 def late_removals(lost: LostCheck) -> Iterator[LossCause]:
-    """Failed peers were removed after the limit."""
+    """Detect removals of failed peers that come later than the detection limit allows."""
     log = lost.log
     failed = log.group.failed
     late = [
@@ -290,17 +293,17 @@ def late_removals(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def counts_repetitions(lost: LostCheck) -> bool:
-    """Return whether a second removal of a failed peer costs points in this check."""
+    """Return whether this check takes points for removing a failed peer a second time."""
     return lost.check.id == "multi.accuracy" or lost.part == "once"
 
 
 def counts_false_removals(lost: LostCheck) -> bool:
-    """Return whether the removal of a live peer can cost points in this check."""
+    """Return whether this check can take points for removing a live peer."""
     return lost.part == "accuracy" or not lost.is_official
 
 
 def added_again(lost: LostCheck) -> Iterator[LossCause]:
-    """A failed peer was removed and then added again."""
+    """Detect that a failed peer is removed and then added again."""
     group = lost.log.group
     removals = group.removals
     back = [
@@ -328,14 +331,15 @@ def added_again(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def early_removals(lost: LostCheck) -> Iterator[LossCause]:
-    """Peers were removed before they failed."""
+    """Detect that a peer which fails later is removed while it is still alive."""
     failed = lost.log.group.failed
     early = [
         r
         for r in lost.log.records.of(RemovedRecord)
         if r.member in failed and r.tick < failed[r.member].tick
     ]
-    # The official rules take such a line for the removal of the failed peer, which may come again.
+    # The official rules count an early removal as the removal of the failed peer. So it costs
+    # points only if the removal is logged again.
     if early and (not lost.is_official or (counts_repetitions(lost) and _repeated(lost, early))):
         yield LossCause(
             defects.LIVE_REMOVED,
@@ -350,13 +354,13 @@ def early_removals(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def _repeated(lost: LostCheck, removals: list[RemovedRecord]) -> bool:
-    """Return whether a peer logs one of these removals a second time."""
+    """Return whether any of these removals is logged more than once by the same peer."""
     times = Counter((one.peer, one.member) for one in lost.log.records.of(RemovedRecord))
     return any(times[one.peer, one.member] > 1 for one in removals)
 
 
 def false_removals(lost: LostCheck) -> Iterator[LossCause]:
-    """Members were removed that never failed."""
+    """Detect removals of members that never failed."""
     group = lost.log.group
     failed = group.failed
     false = [r for r in group.false_removals if r.member not in failed]
@@ -385,14 +389,20 @@ def false_removals(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def _is_listed_twice(lost: LostCheck, removed: RemovedRecord) -> bool:
-    """Return whether its join was logged twice before, unlike those of most other members."""
+    """Return whether the peer logged this member's join twice before removing it.
+
+    The result is false if repeated joins are common in the log, as they prove nothing then.
+    """
     joins = (one for one in lost.log.records.of(JoinedRecord) if one.line < removed.line)
     times = Counter((one.peer, one.member) for one in joins)
     return times[removed.peer, removed.member] > 1 and 2 * times.total() < 3 * len(times)
 
 
 def _pattern(lost: LostCheck, pairs: set[tuple[int, int]]) -> tuple[str, Sequence[str]]:
-    """Return what the false removals, by observer and member, have in common, and their reasons."""
+    """Return a sentence on what the false removals have in common, and their possible reasons.
+
+    `pairs` has a (removing peer, removed member) pair for each removal. The sentence may be empty.
+    """
     group = lost.log.group
     observers, victims = ({pair[side] for pair in pairs} for side in (0, 1))
     unnoticed = all(group.failed.keys() - group.removals[peer].keys() for peer in observers)
@@ -411,17 +421,17 @@ def _pattern(lost: LostCheck, pairs: set[tuple[int, int]]) -> tuple[str, Sequenc
 
 
 def debug_removals(lost: LostCheck) -> Iterator[LossCause]:
-    """Debug output contains the grader's word for removals."""
+    """Detect debug output with the word "removed", which the grader counts as a removal."""
     return misread_lines(lost, "removed", "removal", RemovedRecord)
 
 
 def removed_twice(lost: LostCheck) -> Iterator[LossCause]:
-    """A peer removed the same member several times."""
+    """Detect that a peer removes the same failed member in several different ticks."""
     seen: dict[tuple[int, int], list[RemovedRecord]] = {}
     for removed in lost.log.records.of(RemovedRecord):
         seen.setdefault((removed.peer, removed.member), []).append(removed)
     group = lost.log.group
-    # A live peer that is removed twice is another defect.
+    # Removing a live peer twice is a different defect.
     seen = {
         pair: [one for one in records if not group.is_alive(one.member, one.tick)]
         for pair, records in seen.items()
@@ -447,7 +457,7 @@ def removed_twice(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def added_twice(lost: LostCheck) -> Iterator[LossCause]:
-    """Joins are logged for members that a peer already has."""
+    """Detect a repeated join line for a failed member whose removal the peer has not yet logged."""
     group = lost.log.group
     again = [
         joined
@@ -470,7 +480,10 @@ def added_twice(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def uneven_removals(lost: LostCheck) -> Iterator[LossCause]:
-    """Missing removals of one failed peer cost points for the others, too."""
+    """Add a note that missing removals of one failed peer also cost points for the others.
+
+    This applies to the official check of the test with multiple failures.
+    """
     log = lost.log
     removed = {(r.peer, r.member) for r in log.records.of(RemovedRecord)}
     failed, survivors = sorted(log.group.failed), log.group.survivors
@@ -491,7 +504,7 @@ def uneven_removals(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def lines_after_failure(lost: LostCheck) -> Iterator[LossCause]:
-    """Peers logged lines after they had failed."""
+    """Detect lines that are logged with the address of a peer that has already failed."""
     lines = lost.log.group.after_failure
     if lines:
         first = lines[0]
@@ -505,7 +518,7 @@ def lines_after_failure(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def unnoticed(lost: LostCheck) -> Iterator[LossCause]:
-    """Some survivors did not remove a failed peer."""
+    """Detect surviving peers that never remove a failed peer."""
     group = lost.log.group
     removals = lost.log.records.of(RemovedRecord)
     if not removals:

@@ -1,6 +1,7 @@
-"""All detectors of advice, in the one order in which they are asked.
+"""The list of all detectors, grouped into stages, in the order in which they run.
 
-Within a stage the most specific come first.
+Within a stage, the most specific detectors come first. Each detector is mapped to the check parts
+(`LostCheck.part`) that it can explain.
 """
 
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
@@ -18,14 +19,14 @@ from ringscope.grader.causes.lost_check import LostCheck
 from ringscope.grader.causes.stages import LiveStage, LogStage, RequestStage
 from ringscope.grader.logs.course_log import STEPS
 
-#: Parts of checks that lose points for the same causes.
+#: Groups of check parts that lose points for the same causes. `ANY` matches every part.
 ANY = ()
 REMOVALS = ("completeness", "accuracy", "latency", "once")
 VALUES = ("value", "stored")
 REPLICAS = ("replicas", "repair", "stabilisation")
 INVALID = ("invalid", "invalid.coordinator")
 REFUSALS = ("invalid", "invalid.replicas")
-#: These lose points if replicas do not find a key that exists.
+#: The check parts that lose points if replicas do not find an existing key.
 EXISTING = (*STEPS, *VALUES, *REPLICAS, "coordinator")
 
 
@@ -38,7 +39,10 @@ def _of_membership(lost: LostCheck) -> bool:
 
 
 def _of_members_that_are_due(lost: LostCheck) -> bool:
-    """The removals of a program that stopped may only have been cut off."""
+    """Return whether this is a membership check and the program ran long enough to pass it.
+
+    If the program stopped earlier, that alone explains the missing joins or removals.
+    """
     wait = 0 if lost.part == "join" else member_defects.TREMOVE
     due = lost.log.conditions.crash_tick + wait
     return _of_membership(lost) and not lost.log.stopped_before(due)
@@ -61,11 +65,11 @@ def _of_steps(lost: LostCheck) -> bool:
 
 
 STAGES = (
-    # A live run settles what the log leaves open.
+    # A live run shows more than the log, so its diagnosis is final.
     LiveStage(_of_membership, settles=True, detectors={heartbeat: ANY}),
     LiveStage(_of_store, settles=True, detectors={operation: ANY}),
 
-    # Any log.
+    # Problems that any log can have.
     LogStage(_always, settles=True, detectors={any_log.changed_driver: ANY}),
     LogStage(_always, detectors={
         any_log.nothing_logged: ANY,
@@ -74,7 +78,7 @@ STAGES = (
         any_log.not_utf8: ANY,
     }),
 
-    # The log of a membership protocol: a defect that marks all of it, or else single members.
+    # Membership logs: first defects that affect the whole log, then those of single members.
     LogStage(_of_members_that_are_due, settles=True, detectors={
         member_defects.no_group: ANY,
         member_defects.short_addresses: REMOVALS,
@@ -86,7 +90,7 @@ STAGES = (
         member_defects.short_timeout: REMOVALS,
         member_defects.never_renewed: REMOVALS,
         member_defects.never_erased: ("accuracy", "once"),
-    # No other defect has repeated removals as its consequence.
+    # Repeated removals never follow from another defect, so they are always reported.
     }, besides=LogStage(members.counts_repetitions, {member_defects.never_erased: ANY})),
     LogStage(_of_members_that_are_due, detectors={
         members.other_number_of_peers: (*REMOVALS, "join"),
@@ -112,7 +116,7 @@ STAGES = (
         members.unnoticed: ("completeness", "accuracy", "latency"),
     }),
 
-    # The log of a store, in the same way: a defect that marks all of it, or else single requests.
+    # Store logs: first defects that affect the whole log, then those of single requests.
     LogStage(_of_the_stores_end, detectors={
         store_log.no_operations: ANY,
         members.lines_after_failure: ANY,

@@ -1,4 +1,12 @@
-"""Causes in the replies and results of a single request."""
+"""Detectors that examine the log lines of a single client request.
+
+A *reply* is a replica's log line, and a *result* is the coordinator's. Each detector gets the
+request and its `name`, which describes it in messages.
+
+The read and update tests have six steps, each with one request. In step 2 one replica has just
+failed. In step 3.1 two have, so that request must fail. Step 5 uses a key that does not exist. The
+official grader counts the lines in a step's *window*, which lasts until the next step.
+"""
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
@@ -27,9 +35,9 @@ from ringscope.grader.logs.records import (
 from ringscope.grader.strict.mp2 import coordinator_mistake
 from ringscope.phrasing import capitalize, peer_set, pluralize, verb
 
-#: By step: the next one, which ends its window.  The windows of the last two have no end.
+#: Maps each step to the next one, which ends its window. The last two windows have no end.
 _NEXT = {"1": "2", "2": "3.1", "3.1": "3.2", "3.2": "4"}
-#: By role: why it answers an operation several times.
+#: The possible reasons why a replica or a coordinator answers an operation several times.
 _REPEATED = {
     "replica": (
         "the request is sent more than once, perhaps by stabilisation",
@@ -62,7 +70,10 @@ _REPLIES_LOST = (
 
 
 def finished(lost: LostCheck) -> list[tuple[LoggedRequest, str]]:
-    """Return the requests that cost points although the program had the time to answer them."""
+    """Return the requests that lost points, except those cut off by an early stop of the program.
+
+    Each request is paired with its description for messages.
+    """
     return [
         (one, name)
         for one, name in lost.requests
@@ -71,7 +82,10 @@ def finished(lost: LostCheck) -> list[tuple[LoggedRequest, str]]:
 
 
 def unfinished(lost: LostCheck) -> list[tuple[LoggedRequest, str]]:
-    """Return the requests that cost points, and were not due yet when the program stopped."""
+    """Return the requests that lost points and whose result was not due when the program stopped.
+
+    Each request is paired with its description for messages.
+    """
     return [
         (one, name)
         for one, name in lost.requests
@@ -87,7 +101,7 @@ def _is_cut_off(lost: LostCheck, request: LoggedRequest) -> bool:
 
 
 def _costs_points(lost: LostCheck, request: LoggedRequest) -> bool:
-    """Return whether a request is one of those for which the check lost points."""
+    """Return whether `request` may be one of the requests for which the check lost points."""
     log = lost.log
     successes = [result for result in (*request.replies, *request.results) if result.ok]
     if lost.is_official and log.test in ("create", "delete"):
@@ -104,7 +118,10 @@ def _costs_points(lost: LostCheck, request: LoggedRequest) -> bool:
 
 
 def copies_as_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """After the replicas have answered, more lines come under transaction numbers of no client."""
+    """Detect extra lines for the request's key that have an unknown transaction number.
+
+    They come after the replicas have answered, and are usually copies made by stabilisation.
+    """
     answers = request.replies[: lost.log.copies]
     if not answers or not lost.may_have_surplus(request):
         return
@@ -127,7 +144,7 @@ def copies_as_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Ite
 
 
 def repeated_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """A replica or the coordinator logs several answers to the same operation."""
+    """Detect that a replica or the coordinator logs several answers to the same request."""
     if not lost.may_have_surplus(request):
         return
     replies = [] if has_one_address(request) else request.replies
@@ -155,7 +172,7 @@ def repeated_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
 
 
 def slow_replica(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """A replica answers so late that its line counts for the next step."""
+    """Detect a replica that answers so late that its line is counted for a later test step."""
     steps = [one for one in lost.log.steps.values() if one and one.replies]
     if request not in steps:
         return
@@ -180,7 +197,7 @@ def slow_replica(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
 def success_without_quorum(
     lost: LostCheck, request: LoggedRequest, name: str
 ) -> Iterator[LossCause]:
-    """Step 3.1 must fail, but the coordinator logs success."""
+    """Detect that the coordinator logs success without a quorum in step 3.1, which must fail."""
     if lost.must_fail(request) and request.successes and _lacks_quorum(lost, request):
         first = request.successes[0]
         accepted = request.accepted_before(first.tick)
@@ -196,7 +213,7 @@ def success_without_quorum(
 
 
 def _why_success(request: LoggedRequest, success: ResultRecord) -> list[str]:
-    """Return why a coordinator logs success without the positive replies of a quorum."""
+    """Return the possible reasons why a coordinator logged `success` without a quorum."""
     replies = [reply for reply in request.replies if reply.tick < success.tick]
     if not replies and success.tick <= request.tick + 1:
         return ["it does not wait for the replies"]
@@ -212,7 +229,10 @@ def _why_success(request: LoggedRequest, success: ResultRecord) -> list[str]:
 
 
 def quorum_survives(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Step 3.1 succeeds with a quorum: the driver has failed other peers than those asked."""
+    """Detect that step 3.1 succeeds with a real quorum, although two replicas should be down.
+
+    The request must have gone to different peers than the replicas that the driver crashed.
+    """
     if lost.must_fail(request) and request.successes and len(request.accepted) > 1:
         yield request_cause(
             request,
@@ -237,14 +257,14 @@ def _lacks_quorum(lost: LostCheck, request: LoggedRequest) -> bool:
 def wrong_result_of_other_key(
     lost: LostCheck, request: LoggedRequest, name: str
 ) -> Iterator[LossCause]:
-    """The coordinator is not silent: it logs the wrong outcome, and that with another key."""
+    """Detect a result that seems to be missing, but is logged with the wrong key and outcome."""
     log = lost.log
     must_fail = lost.must_fail(request) or request.key == INVALID_KEY
-    # The steps are few, so each may look at all lines.
+    # The search below is slow, so do it only for the few test steps and invalid keys.
     if request.results or not (must_fail or request in log.steps.values()):
         return
     if _lacks_quorum(lost, request) != must_fail:
-        return  # the replicas are at fault
+        return  # The replicas are at fault, not the coordinator.
     own = request.coordinator, "coordinator", request.operation.kind
     end = _window_end(lost, request) or request.tick + ANSWER_LIMIT
     results = [
@@ -273,7 +293,7 @@ def wrong_result_of_other_key(
 
 
 def no_timeout(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Step 3.1 has no result in time: two replicas have failed, and the coordinator waits."""
+    """Detect that the coordinator logs no fail in time in step 3.1, where two replicas are down."""
     if not lost.must_fail(request):
         return
     end = _window_end(lost, request)
@@ -324,16 +344,16 @@ def no_timeout(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
 
 
 def _lacks_replicas(lost: LostCheck, request: LoggedRequest) -> bool:
-    """Return whether fewer replicas answered rightly than the check needs."""
+    """Return whether fewer replicas logged the expected outcome than the check needs."""
     right = sum(reply.ok != (request.key == INVALID_KEY) for reply in request.replies)
     return right < lost.replies_needed(request)
 
 
 def different_rings(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Live peers were removed before the request, so peers had different rings."""
+    """Detect that replies are missing after live peers were removed, which makes rings differ."""
     if not _lacks_replicas(lost, request) or request.key == INVALID_KEY:
         return
-    # Only the rings of these peers decide where the key is, and where it is looked for.
+    # Only the rings of these peers decide where the key is stored and where it is looked up.
     involved = {request.coordinator, *request.accepted, *lost.log.requests.creators(request.key)}
     involved |= {one.coordinator for one in lost.log.requests.for_key("create", request.key)}
     removals = lost.log.group.false_removals[: MAX_EVIDENCE**2]
@@ -354,7 +374,7 @@ def different_rings(lost: LostCheck, request: LoggedRequest, name: str) -> Itera
 
 
 def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Long after the failures, the coordinator still asks the failed peers."""
+    """Detect that the coordinator seems to keep failed peers in its ring long after they failed."""
     log, coordinator = lost.log, request.coordinator
     repaired = log.steps["3.2"]
     if repaired is None or request.tick < repaired.tick or len(repaired.replies) >= log.copies:
@@ -401,7 +421,7 @@ def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
 
 
 def _added_again(lost: LostCheck, request: LoggedRequest) -> list[JoinedRecord]:
-    """Return the joins of failed peers that the coordinator had not undone by the request."""
+    """Return the coordinator's joins of failed peers that it had not removed by the request."""
     last = {
         one.member: one
         for one in lost.log.records
@@ -414,7 +434,7 @@ def _added_again(lost: LostCheck, request: LoggedRequest) -> list[JoinedRecord]:
 
 
 def unanswered(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Neither a replica nor the coordinator answered."""
+    """Detect a request for which neither a replica nor the coordinator logs an answer."""
     if not request.replies and not request.results:
         yield request_cause(
             request,
@@ -431,7 +451,7 @@ def unanswered(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
 
 
 def wrong_address(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Replicas log with the address of the coordinator."""
+    """Detect replicas that log with the coordinator's address (strict checks only)."""
     if has_one_address(request) and not lost.is_official:
         yield request_cause(
             request,
@@ -446,7 +466,7 @@ def wrong_address(lost: LostCheck, request: LoggedRequest, name: str) -> Iterato
 def replies_after_failure(
     lost: LostCheck, request: LoggedRequest, name: str
 ) -> Iterator[LossCause]:
-    """Replicas answered after they had failed."""
+    """Detect replies that are logged with the address of a replica that has already failed."""
     late = [r for r in request.replies if not lost.log.group.is_alive(r.peer, r.tick)]
     if late and lost.may_have_surplus(request):
         failed = {reply.peer for reply in late}
@@ -462,7 +482,7 @@ def replies_after_failure(
 
 
 def success_for_nothing(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Replicas log success for a key that was never created."""
+    """Detect replicas that log success for the test's invalid key, which was never created."""
     created = lost.log.requests.for_key("create", request.key)
     if request.key == INVALID_KEY and request.accepted and not created:
         lines = [reply for reply in request.replies if reply.ok]
@@ -478,7 +498,7 @@ def success_for_nothing(lost: LostCheck, request: LoggedRequest, name: str) -> I
 
 
 def success_of_invalid(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """The coordinator logs success for the invalid key."""
+    """Detect that the coordinator logs success for the test's invalid key, which does not exist."""
     if request.key == INVALID_KEY and request.successes:
         first = request.successes[0]
         yield request_cause(
@@ -495,14 +515,15 @@ def success_of_invalid(lost: LostCheck, request: LoggedRequest, name: str) -> It
 
 
 def wrong_value(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Success lines have another value than the one that was written."""
+    """Detect success lines of a read or an update that do not have the value that was written."""
     written = request.operation.value
     if written is None or request.operation.kind in ("delete", "create"):
         return
     wrong = [r for r in (*request.replies, *request.results) if r.ok and r.value != written]
-    if lost.is_official:  # the grader accepts the value as a part of the line
+    if lost.is_official:  # The official grader accepts the value as a substring.
         wrong = [result for result in wrong if written not in (result.value or "")]
-    if request.refused and _lacks_quorum(lost, request):  # then the coordinator has no value to log
+    # The coordinator has no value to log in this case.
+    if request.refused and _lacks_quorum(lost, request):
         wrong = [result for result in wrong if result.role == "server"]
     if wrong and lost.wants_outcome(request, wrong[0]):
         same = [result for result in wrong if result.value == wrong[0].value]
@@ -522,7 +543,7 @@ def wrong_value(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[
 def _explain_value(
     lost: LostCheck, request: LoggedRequest, wrong: ResultRecord
 ) -> tuple[str, list[str]]:
-    """Return what else the log shows about a wrong value, and the reasons for it."""
+    """Return an extra sentence about the wrong value (or ""), and the possible reasons for it."""
     written, value = request.operation.value or "", wrong.value or ""
     creates = lost.log.requests.for_key("create", request.key)
     if value.startswith((f"{written}:", f"{written}|", f"{written}~")):
@@ -560,7 +581,7 @@ def _explain_value(
 
 
 def late_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """The answer comes after the window in which the grader counts."""
+    """Detect success lines that come too late for the official grader to count them."""
     end = _window_end(lost, request)
     if end is None or not lost.is_official or lost.must_fail(request):
         return
@@ -578,7 +599,7 @@ def late_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[
 
 
 def earlier_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """A line of an earlier step falls into the window of this one, which so has too many."""
+    """Detect a late result of an earlier step, which the official grader counts for this step."""
     if not lost.is_official or request not in lost.log.steps.values():
         return
     end = _window_end(lost, request) or lost.log.conditions.ticks
@@ -610,7 +631,10 @@ def _window_end(lost: LostCheck, request: LoggedRequest) -> int | None:
 
 
 def honest_fails(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """In step 3.1 replicas log fail lines, too, but the grader wants exactly one."""
+    """Detect replicas that log a fail in step 3.1, where the official grader allows only one fail.
+
+    That one fail line must be the coordinator's, so the surviving replica must have the key.
+    """
     fails = [result for result in (*request.replies, *request.results) if not result.ok]
     if lost.is_official and lost.must_fail(request) and request.refused and len(fails) > 1:
         more, reasons = _why_missing(lost, request)
@@ -627,7 +651,10 @@ def honest_fails(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
 
 
 def early_repair(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Three replicas answer in step 2, but the grader wants exactly two."""
+    """Detect that three replicas succeed in step 2, although the driver has just crashed one.
+
+    The official grader expects exactly two.
+    """
     if lost.is_official and lost.part == "2" and len(request.accepted) >= 3:
         yield request_cause(
             request,
@@ -643,7 +670,7 @@ def early_repair(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
 
 
 def lacking_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """The coordinator asked replicas that do not hold the key."""
+    """Detect that the request went to replicas which do not have its key."""
     if request.refused and request.key != INVALID_KEY and _lacks_replicas(lost, request):
         lines = [reply for reply in request.replies if not reply.ok]
         were = verb(len(request.refused), "was asked as a replica but does", "were asked but do")
@@ -665,7 +692,7 @@ def lacking_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
 
 
 def _why_missing(lost: LostCheck, request: LoggedRequest) -> tuple[str, list[str]]:
-    """Return what else the log shows about replicas without the key, and the reasons for them."""
+    """Return an extra sentence on why replicas lack the key (or ""), and the possible reasons."""
     log = lost.log
     creators = log.requests.creators(request.key)
     if request.operation.kind == "create":
@@ -678,7 +705,8 @@ def _why_missing(lost: LostCheck, request: LoggedRequest) -> tuple[str, list[str
             "an earlier request, or a copy of this one, has erased it",
             "a replica refuses a key that it has, such as under another replica type",
         ]
-    is_step = request in log.steps.values()  # few, so each may look at all creates
+    # `ring_defects` reads all creates, so call it only for the few test steps.
+    is_step = request in log.steps.values()
     rings = (is_step and ring_defects(log)) or []
     if (log.group.first_failure or request.tick) >= request.tick:
         stored = f" It was stored at {peer_set(creators)}."
@@ -692,7 +720,7 @@ def _why_missing(lost: LostCheck, request: LoggedRequest) -> tuple[str, list[str
 
 
 def success_too_soon(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """The coordinator does not wait for a quorum, which the official rules do not notice."""
+    """Detect that the coordinator logs success before a quorum has replied (strict checks only)."""
     if lost.is_official:
         return
     quorum = lost.log.conditions.quorum(request.operation.kind)
@@ -712,15 +740,15 @@ def success_too_soon(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
 
 
 def wrong_failure(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """The coordinator logs a fail although a quorum of replicas succeeded."""
+    """Detect that the coordinator logs a fail although a quorum of replicas succeeded."""
     fails = [one for one in request.failures if one.peer == request.coordinator]
     if not fails or _lacks_quorum(lost, request):
         return
     first = fails[0]
     if request.successes and first.transaction not in request.transactions:
-        return  # the late fail of an earlier request
+        return  # This is the late fail of an earlier request.
     if request.successes and lost.is_official:
-        return  # only the successes are counted
+        return  # The official grader counts only the successes.
     yield request_cause(
         request,
         defects.QUORUM_IGNORED,
@@ -732,7 +760,7 @@ def wrong_failure(lost: LostCheck, request: LoggedRequest, name: str) -> Iterato
 
 
 def _why_fail(lost: LostCheck, request: LoggedRequest, fail: ResultRecord) -> list[str]:
-    """Return why a coordinator logs a fail although a quorum of replicas succeeded."""
+    """Return the possible reasons why a coordinator logged `fail` although a quorum succeeded."""
     quorum = lost.log.conditions.quorum(request.operation.kind)
     reached = [reply.tick for reply in request.replies if reply.ok][quorum - 1]
     reasons: Sequence[str] = _REPLIES_LOST
@@ -752,7 +780,10 @@ def _why_fail(lost: LostCheck, request: LoggedRequest, fail: ResultRecord) -> li
 
 
 def _needs_all(lost: LostCheck, request: LoggedRequest) -> bool:
-    """Return whether requests succeed if all replicas do, and only then; this one has fewer."""
+    """Return whether the coordinator seems to require success from all replicas, not a quorum.
+
+    That is assumed if all replicas succeeded in every successful step, but not in `request`.
+    """
     log = lost.log
     steps = [one for one in log.steps.values() if one and one.successes]
     fewest = min((sum(reply.ok for reply in one.replies) for one in steps), default=0)
@@ -760,7 +791,7 @@ def _needs_all(lost: LostCheck, request: LoggedRequest) -> bool:
 
 
 def wrong_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """A peer logs as the coordinator that did not receive the request."""
+    """Detect a coordinator line from a peer that did not get the request (strict checks only)."""
     others = [
         result
         for result in request.results
@@ -782,7 +813,7 @@ def wrong_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> Ite
 
 
 def other_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Peers answer that never stored the key, or more of them than a key has copies."""
+    """Detect successes from peers that did not log the key's create, or from too many replicas."""
     creators = lost.log.requests.creators(request.key)
     others = request.accepted - creators
     most = lost.log.copies
@@ -812,7 +843,7 @@ def other_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iterat
 
 
 def silent_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Replicas answered, but the coordinator logs no result."""
+    """Detect that replicas answered the request, but its coordinator logs no result."""
     log, coordinator = lost.log, request.coordinator
     if request.results or not request.replies:
         return
@@ -827,7 +858,7 @@ def silent_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> It
     defect = defects.QUORUM_IGNORED
     if _lacks_quorum(lost, request):
         if lost.is_official and request.key != INVALID_KEY and _lacks_replicas(lost, request):
-            return  # its fail would not count
+            return  # Even if the coordinator logged a fail, that would earn no points.
         defect = defects.REFUSALS_IGNORED
         reasons = [
             OfCpp(
@@ -848,7 +879,7 @@ def silent_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> It
 
 
 def missing_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Fewer replicas answered than hold the key, or than the key should have."""
+    """Detect that too few replicas log success for a key that exists."""
     group = lost.log.group
     wanted = lost.log.copies
     if request.key == INVALID_KEY or not _lacks_replicas(lost, request) or has_one_address(request):
@@ -879,7 +910,7 @@ def missing_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
 
 
 def few_refusals(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Too few replicas log a fail for the invalid key."""
+    """Detect that too few replicas log a fail for the test's invalid key, which does not exist."""
     if request.key == INVALID_KEY and not request.accepted and _lacks_replicas(lost, request):
         replicas = f"Only {peer_set(request.refused)}" if request.refused else "No replica"
         yield request_cause(

@@ -1,6 +1,8 @@
-"""The three kinds of detectors, and how a stage of each kind is asked.
+"""Stages, which are groups of detectors that run together.
 
-A detector is a function that yields the causes of one sort which it finds for a lost check.
+A detector is a function that yields the causes of one particular problem for a check that lost
+points. There is one kind of stage for each kind of input: the whole log, a live run, or a single
+request.
 """
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -13,30 +15,36 @@ from ringscope.grader.logs.course_log import LoggedRequest
 
 LogDetector = Callable[[LostCheck], Iterator[LossCause]]
 LiveDetector = Callable[[LostCheck, LiveRun], Iterator[LossCause]]
-#: Finds what is wrong with one request; the text is the name of the request in sentences.
+#: A detector for a single request. The string describes the request, for use in messages.
 RequestDetector = Callable[[LostCheck, LoggedRequest, str], Iterator[LossCause]]
 D = TypeVar("D", LogDetector, LiveDetector, RequestDetector)
 
 
 class Found(NamedTuple):
-    """A cause, and the id of its detector."""
+    """A cause, together with the id of the detector that found it."""
 
     detector: str
     cause: LossCause
 
 
 def id_of(detector: Callable[..., Iterator[LossCause]]) -> str:
-    """Return the id of a detector.  Grades contain it, so its function keeps its name."""
+    """Return a detector's id, which is its function name with hyphens for underscores.
+
+    Stored grades contain these ids, so a detector function must never be renamed.
+    """
     return detector.__name__.replace("_", "-")
 
 
 @dataclass(frozen=True)
 class Stage(Generic[D]):
-    """Detectors that are asked one after the other, if the stage `applies` to a lost check.
+    """A group of detectors that run in order on a check that lost points.
 
-    detectors: each with the parts of checks that it explains; none: it explains all.
-    settles: its first cause is the only one, since later ones would be consequences or guesses.
-    besides: is asked even then.
+    Attributes:
+        applies: Returns whether the stage should run for a check.
+        detectors: Maps each detector to the check parts that it explains. Empty means all parts.
+        settles: Whether the search ends at the stage's first cause, because later causes would only
+            be consequences or guesses.
+        besides: A stage that still runs after this stage has ended the search.
     """
 
     applies: Callable[[LostCheck], bool]
@@ -45,7 +53,7 @@ class Stage(Generic[D]):
     besides: "LogStage | None" = None
 
     def causes(self, lost: LostCheck, live: LiveRun | None) -> Iterator[Found]:
-        """Yield the causes that its detectors find; each is asked only when its turn comes."""
+        """Yield the causes that this stage's detectors find, running each detector on demand."""
         raise NotImplementedError
 
     def _asked(self, lost: LostCheck, of_any_part: bool = False) -> list[D]:
@@ -57,19 +65,19 @@ class Stage(Generic[D]):
 
 
 class LogStage(Stage[LogDetector]):
-    """Its detectors look at the whole log."""
+    """A stage whose detectors examine the whole log."""
 
     def causes(self, lost: LostCheck, live: LiveRun | None) -> Iterator[Found]:
-        """Yield the causes in the log."""
+        """Yield the causes that the detectors find in the log. `live` is not used."""
         for detector in self._asked(lost):
             yield from (Found(id_of(detector), cause) for cause in detector(lost))
 
 
 class LiveStage(Stage[LiveDetector]):
-    """Its detectors look at the run that wrote the log."""
+    """A stage whose detectors examine the recorded run that wrote the log."""
 
     def causes(self, lost: LostCheck, live: LiveRun | None) -> Iterator[Found]:
-        """Yield the causes in the run; none if there is only a log, or a user has disturbed it."""
+        """Yield the causes found in `live`, unless it is None or the user added faults to it."""
         if live is not None and live.is_plain:
             for detector in self._asked(lost):
                 yield from (Found(id_of(detector), cause) for cause in detector(lost, live))
@@ -77,14 +85,18 @@ class LiveStage(Stage[LiveDetector]):
 
 @dataclass(frozen=True, kw_only=True)
 class RequestStage(Stage[RequestDetector]):
-    """Its detectors look at single `requests`.  Each of them explains all official checks."""
+    """A stage whose detectors examine one client request at a time.
+
+    `requests` selects the requests to examine. For an official check, all detectors run, whatever
+    check parts they are listed with.
+    """
 
     requests: Callable[[LostCheck], list[tuple[LoggedRequest, str]]]
 
     def causes(self, lost: LostCheck, live: LiveRun | None) -> Iterator[Found]:
-        """Yield at most one cause for each detector, worded for the first of its requests.
+        """Yield at most one cause per detector, which describes the first request that it matched.
 
-        A request in which one finds something is not passed on, as others would find consequences.
+        Later detectors skip a request that is explained, since they would only find consequences.
         """
         detectors = self._asked(lost, of_any_part=lost.is_official)
         left = self.requests(lost) if detectors else []

@@ -1,4 +1,4 @@
-"""Defects of a store that mark its whole log."""
+"""Detectors for store defects that affect the whole log, rather than single requests."""
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
@@ -32,8 +32,8 @@ from ringscope.grader.logs.records import (
 )
 from ringscope.phrasing import peer_set, pluralize, verb
 
-#: A coordinator is a replica in some 30 of the course's creates.  If this many are expected, none
-#: is no chance: that has the odds of 1 in 160,000.
+#: In about 30 of the course's creates, the coordinator is also a replica. If at least this many
+#: such creates are expected and none occurs, we rule out chance (the odds are 1 in 160,000).
 NO_CHANCE = 12
 
 _RING_EMPTY = OfCpp("updateRing does not fill the ring, as in the template")
@@ -44,23 +44,23 @@ _NO_MEMBERSHIP = (
 
 
 def _tested(log: CourseLog) -> list[LoggedRequest]:
-    """Return the requests of the test's kind that the program had the time to answer."""
+    """Return the requests of the tested kind that the program had time to answer."""
     requests = log.requests.of(log.operation_kind or "create")
     return [one for one in requests if not log.stopped_before(one.tick + 2)]
 
 
 def _undisturbed(log: CourseLog) -> list[LoggedRequest]:
-    """Return those of them that came before any failure or removal, for keys that exist."""
+    """Return the tested requests for valid keys that precede every failure and false removal."""
     changes = [*log.group.failures, *log.group.false_removals]
     end = min((change.tick for change in changes), default=log.conditions.ticks)
     return [one for one in _tested(log) if one.tick < end and one.key != INVALID_KEY]
 
 
-# --- what is logged -------------------------------------------------------------------------------
+# --- What is logged -------------------------------------------------------------------------------
 
 
 def no_answers(lost: LostCheck) -> Iterator[LossCause]:
-    """No replica answers any operation, and none succeeds."""
+    """Detect that no replica answers any operation, and that no operation succeeds."""
     log = lost.log
     requests = log.requests.all
     if not requests or log.stopped_before(requests[0].tick + 2):
@@ -82,12 +82,12 @@ def no_answers(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def _has_members(log: CourseLog, tick: int) -> bool:
-    """Return whether any peer had logged by a tick that another one joined."""
+    """Return whether any peer had logged the join of another peer by `tick`."""
     return any(one.peer != one.member and one.tick <= tick for one in log.records.of(JoinedRecord))
 
 
 def why_no_ring(log: CourseLog, tick: int) -> list[str]:
-    """Return the reasons for a ring with fewer than three members."""
+    """Return the possible reasons why a peer's ring had fewer than three members at `tick`."""
     reasons = [_RING_EMPTY]
     if any(one.accepted for one in log.requests.all):
         reasons = [OfCpp("updateRing empties the ring")]
@@ -101,7 +101,7 @@ def why_no_ring(log: CourseLog, tick: int) -> list[str]:
 
 
 def other_kind(lost: LostCheck) -> Iterator[LossCause]:
-    """Results are logged with the function of another kind of operation."""
+    """Detect results logged as the wrong kind of operation, such as a read as an update."""
     log = lost.log
     lacking = {
         (one.key, role, one.tick + delay)
@@ -111,7 +111,8 @@ def other_kind(lost: LostCheck) -> Iterator[LossCause]:
     }
     results = log.records.of(ResultRecord)
     used = {(one.role, one.ok) for one in results if one.kind == log.test}
-    # A coordinator that takes the kind from a reply takes its empty key, too.
+    # A coordinator that copies the kind from a reply also copies the reply's empty key. So its
+    # lines are matched by transaction number instead.
     unanswered = {
         (one.coordinator, one.replies[0].tick + 1, one.replies[0].transaction)
         for one, _ in lost.requests
@@ -140,7 +141,10 @@ def other_kind(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def keyless_fail(lost: LostCheck) -> Iterator[LossCause]:
-    """A read fails without its key although all replicas have it; the key is the lesser defect."""
+    """Detect a read that succeeds on the replicas, but is logged as a fail with the wrong key.
+
+    The wrong outcome is reported, because it matters more than the wrong key.
+    """
     fails = {
         (one.peer, one.tick, one.transaction): one
         for one in lost.log.requests.unmatched
@@ -165,11 +169,11 @@ def keyless_fail(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def other_key(lost: LostCheck) -> Iterator[LossCause]:
-    """Results have a key that no client used."""
+    """Detect results that are logged with a key that no client used."""
     log = lost.log
     keys = {one.key for one in log.requests.all}
     wrong = [one for one in log.requests.unmatched if one.kind == log.test and one.key not in keys]
-    # Only a line that stands where one of these requests lacks a line can have cost its points.
+    # Such a line can have cost points only if it replaces a line that one of these requests lacks.
     lacking = [one for one, _ in lost.requests if not one.replies or not one.results]
     wrong = [r for r in wrong if any(_stands_in(lost, r, one) for one in lacking[:MAX_EVIDENCE])]
     if wrong:
@@ -182,7 +186,7 @@ def other_key(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def _why_other_key(result: ResultRecord, keys: Sequence[str]) -> list[str]:
-    """Return why a result lacks the key of its request, which is one of `keys`."""
+    """Return the possible reasons why `result` has a wrong key. The right one is among `keys`."""
     if any(key in result.key for key in keys):
         return ["something is added to the key before it is logged"]
     garbled = [
@@ -201,19 +205,23 @@ def _why_other_key(result: ResultRecord, keys: Sequence[str]) -> list[str]:
 
 
 def _stands_in(lost: LostCheck, result: ResultRecord, request: LoggedRequest) -> bool:
-    """Return whether the check would count a line for the request, if it had the right key."""
+    """Return whether `result` could be a line that `request` lacks, logged with the wrong key."""
     if not 0 <= result.tick - request.tick <= ANSWER_LIMIT:
         return False
-    if lost.is_official and request.key in result.key:  # so the grader does count it
+    # The official grader matches substrings, so it does count this line.
+    if lost.is_official and request.key in result.key:
         return False
-    if result.role == "server":  # whose outcome depends on the key
+    if result.role == "server":  # A replica's outcome depends on the key, so ignore it.
         return not request.replies
     is_missing = not request.results and result.peer == request.coordinator
     return is_missing and lost.wants_outcome(request, result)
 
 
 def logged_copies(log: CourseLog, finding: str, lines: Sequence[ResultRecord]) -> LossCause:
-    """Return the cause of lines that no client asked for, long after the request or without one."""
+    """Create the cause for result `lines` that belong to no client request.
+
+    Usually, stabilisation has logged its copies as if they were client operations.
+    """
     reasons = ["stabilisation sends ordinary requests, which must not be logged like a client's"]
     removals = [one for one in log.records.of(RemovedRecord) if one.tick <= lines[0].tick]
     if not removals or lines[0].tick - removals[-1].tick > ANSWER_DUE:
@@ -227,9 +235,10 @@ def logged_copies(log: CourseLog, finding: str, lines: Sequence[ResultRecord]) -
 
 
 def _in_wrong_role(log: CourseLog) -> list[ResultRecord]:
-    """Return the lines that have the wrong role, if all lines of a kind of operation have one.
+    """Return the result lines that are logged as "server" instead of "coordinator", or vice versa.
 
-    The coordinator's line is that of its address which comes in a later tick than the first line.
+    If all lines of a kind of operation have the same role, the real coordinator line is recognised
+    by its address, and by coming in a later tick than the request's first line.
     """
     wrong = []
     for kind in dict.fromkeys(one.operation.kind for one in log.requests.all):
@@ -252,14 +261,20 @@ def _in_wrong_role(log: CourseLog) -> list[ResultRecord]:
 
 
 def _is_own_reply(request: LoggedRequest, result: ResultRecord) -> bool:
-    """Return whether a coordinator logs a result with the replicas, and no line as one of them."""
+    """Return whether `result` is really the coordinator's reply as a replica, in the wrong role.
+
+    That is assumed if it is no later than the other replies, and the coordinator logged no reply.
+    """
     others = [reply.tick for reply in request.replies] or [request.tick + 1]
     is_missing = request.coordinator not in request.accepted | request.refused
     return is_missing and result.peer == request.coordinator and result.tick <= min(others)
 
 
 def with_right_roles(log: CourseLog) -> CourseLog:
-    """Return the log with its lines in the roles that were meant; official rules ignore roles."""
+    """Return `log` with wrong "server" and "coordinator" roles corrected in its parsed requests.
+
+    The official rules ignore roles, so a wrong role must not distort the diagnosis of their checks.
+    """
     wrong = set(_in_wrong_role(log))
     if not wrong:
         return log
@@ -275,7 +290,7 @@ def with_right_roles(log: CourseLog) -> CourseLog:
 
 
 def wrong_role(lost: LostCheck) -> Iterator[LossCause]:
-    """Coordinators log as servers, or replicas as coordinators."""
+    """Detect coordinators that log as servers, or replicas as coordinators (strict checks only)."""
     if not lost.is_official and (wrong := _in_wrong_role(lost.log)):
         first = wrong[0]
         who, flag = ("Coordinators", "true") if first.role == "server" else ("Replicas", "false")
@@ -289,7 +304,7 @@ def wrong_role(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def silent_replicas(lost: LostCheck) -> Iterator[LossCause]:
-    """No replica logs any operation of the test's kind, or none of those that succeed."""
+    """Detect that replicas log no operations of the tested kind, or only those that fail."""
     requests, test = _tested(lost.log), lost.log.test
     valid = [one for one in requests if one.key != INVALID_KEY]
     if not requests or any(one.accepted for one in requests):
@@ -323,7 +338,7 @@ def silent_replicas(lost: LostCheck) -> Iterator[LossCause]:
         )
 
 
-# --- who is asked ---------------------------------------------------------------------------------
+# --- Which peers get a request --------------------------------------------------------------------
 
 
 def _only_coordinators_answer(log: CourseLog) -> bool:
@@ -331,12 +346,16 @@ def _only_coordinators_answer(log: CourseLog) -> bool:
 
 
 def asks_itself(lost: LostCheck) -> Iterator[LossCause]:
-    """All replies are the coordinator's, which has a key only if it coordinated its create."""
+    """Detect a coordinator that seems to send requests only to itself, and so misses keys.
+
+    All replies then have its address, and it has only the keys whose create it coordinated.
+    """
     log = lost.log
     if not _only_coordinators_answer(log):
         return
     asked = _undisturbed(log)
-    if all(one.coordinator in log.requests.creators(one.key) for one in asked):  # by chance
+    # Each coordinator has had the key by chance, so include the later requests.
+    if all(one.coordinator in log.requests.creators(one.key) for one in asked):
         asked += [o for o in _tested(log) if len(o.replies) >= log.copies and o.key != INVALID_KEY]
     if unknown := [one for one in asked if one.refused and not one.accepted]:
         first = unknown[0]
@@ -354,7 +373,7 @@ def asks_itself(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def asks_one_replica(lost: LostCheck) -> Iterator[LossCause]:
-    """One replica gets all messages of a request."""
+    """Detect that all messages of a request go to the same replica."""
     requests = [one for one in _tested(lost.log) if one.replies]
     same = [o for o in requests if len(o.replies) > 1 and len(o.accepted | o.refused) == 1]
     if nearly_all(same, requests) and not _only_coordinators_answer(lost.log):
@@ -373,7 +392,7 @@ def asks_one_replica(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def asks_replica_twice(lost: LostCheck) -> Iterator[LossCause]:
-    """Creates have the right number of replies, but two of them from one peer."""
+    """Detect creates that have the right number of replies, but two of them from the same peer."""
     log = lost.log
     doubled = {
         one.key: one
@@ -398,7 +417,7 @@ def asks_replica_twice(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def asks_too_few(lost: LostCheck) -> Iterator[LossCause]:
-    """Requests get too few replies while all peers are alive."""
+    """Detect requests that get too few replies although all peers are alive."""
     log = lost.log
     requests = _undisturbed(log)
     short = [one for one in requests if 0 < len(one.replies) < log.copies]
@@ -433,7 +452,7 @@ def _is_never_a_replica(log: CourseLog) -> bool:
 
 
 def mixed_up_keys(lost: LostCheck) -> Iterator[LossCause]:
-    """A request lacks a reply, and another key has one too many, with that request's number."""
+    """Detect a reply that has the transaction number of one request but the key of another."""
     log = lost.log
     requests = _undisturbed(log)
     affected = {one for one, _ in lost.requests}
@@ -458,7 +477,7 @@ def mixed_up_keys(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def asks_other_peers(lost: LostCheck) -> Iterator[LossCause]:
-    """Before any failure, other peers are asked for a key than those that stored it."""
+    """Detect that, before any failure, a request goes to peers that did not store its key."""
     log = lost.log
     creators = log.requests.creators
     astray = [
@@ -484,11 +503,14 @@ def asks_other_peers(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def ring_defects(log: CourseLog) -> list[str]:
-    """Return why peers have different rings; nothing if the creates do not show that they do."""
+    """Return the possible reasons why peers have different rings.
+
+    The list is empty if the logged creates do not prove that the rings differ.
+    """
     creates = log.requests.of("create")
     first_replies = ({reply.peer for reply in one.replies[: log.copies]} for one in creates)
     sets = {frozenset(peers) for peers in first_replies if len(peers) == log.copies}
-    # On one ring a peer is the first, the second or the third replica of one set each.
+    # On a single ring, a peer is in only three replica sets: as first, second and third replica.
     if max(Counter(peer for one in sets for peer in one).values(), default=0) <= log.copies:
         return []
     if _is_never_a_replica(log):
@@ -500,7 +522,7 @@ def ring_defects(log: CourseLog) -> list[str]:
 
 
 def stores_nothing(lost: LostCheck) -> Iterator[LossCause]:
-    """The peers that logged the create of a key do not find it."""
+    """Detect that the replicas which logged the create of a key do not find that key later."""
     log = lost.log
     requests = _undisturbed(log)
     gone = [
@@ -524,11 +546,11 @@ def stores_nothing(lost: LostCheck) -> Iterator[LossCause]:
         )
 
 
-# --- transactions ---------------------------------------------------------------------------------
+# --- Transactions ---------------------------------------------------------------------------------
 
 
 def shared_transactions(lost: LostCheck) -> Iterator[LossCause]:
-    """A coordinator gives concurrent requests one number, and answers not all of them."""
+    """Detect concurrent requests that share a transaction number and do not all get a result."""
     first: dict[tuple[int, int, int | None], LoggedRequest] = {}
     unanswered = {one for one, _ in lost.requests if not one.results}
     requests = _tested(lost.log)

@@ -1,4 +1,4 @@
-"""Causes in the log of a store test as a whole."""
+"""Detectors for a store test's log as a whole: missing operations, extra lines and stale copies."""
 
 from collections.abc import Iterator
 
@@ -19,10 +19,10 @@ from ringscope.phrasing import capitalize, join_words, peer_set, pluralize, verb
 
 
 def no_operations(lost: LostCheck) -> Iterator[LossCause]:
-    """The log has no operations of the test's kind."""
+    """Detect a log that has no operations of the tested kind."""
     log = lost.log
     if log.stopped_at is not None:
-        return  # the early end is the cause
+        return  # The early stop of the program is the cause.
     if not any(request.operation.kind == log.test for request in log.requests.all):
         others = sorted({str(request.operation.kind) for request in log.requests.all})
         instead = f"; it has only {join_words(others)} operations" if others else ""
@@ -30,7 +30,7 @@ def no_operations(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def never_created(lost: LostCheck) -> Iterator[LossCause]:
-    """The keys of the test were never stored."""
+    """Detect keys of the test for which no replica logged a successful create."""
     log = lost.log
     about = [a for a in log.requests.of(log.operation_kind or "create") if a.key != INVALID_KEY]
     missing = [a for a in about if not log.requests.creators(a.key)]
@@ -54,11 +54,14 @@ def never_created(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def too_few_operations(lost: LostCheck) -> Iterator[LossCause]:
-    """The log has fewer than six operations, so the grader does not know its windows."""
+    """Detect a read or update test whose log has fewer than the six expected operations.
+
+    The official grader needs all six to know which ticks belong to each step.
+    """
     log = lost.log
     requests = [one for one in log.requests.all if one.operation.kind == log.test]
     if log.stopped_at is not None and (not lost.is_official or log.steps[lost.part] is None):
-        return  # the early end is the cause
+        return  # The early stop of the program is the cause.
     if requests and len(requests) < len(STEPS):
         last = requests[-1].operation
         yield LossCause(
@@ -76,7 +79,10 @@ def too_few_operations(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def too_many_operations(lost: LostCheck) -> Iterator[LossCause]:
-    """More than six operations, or debug output that looks like them, move the windows."""
+    """Detect more than six lines that look like operations in a read or update test.
+
+    Extra lines, such as debug output, make the official grader use the wrong ticks for its steps.
+    """
     lines = lost.lines_containing(f"{lost.log.test} operation")
     if lost.is_official and len(lines) > len(STEPS):
         yield LossCause(
@@ -89,7 +95,7 @@ def too_many_operations(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def sorted_as_text(lost: LostCheck) -> Iterator[LossCause]:
-    """The grader sorts ticks as text, so different numbers of digits change their order."""
+    """Detect operations that the official grader misorders, as it sorts their ticks as text."""
     if not lost.is_official:
         return
     ticks = [one.tick for one in lost.log.requests.all if one.operation.kind == lost.log.test]
@@ -105,12 +111,15 @@ def sorted_as_text(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def misread_times(lost: LostCheck) -> Iterator[LossCause]:
-    """A key or value contains the digits of a tick by which the grader finds operations."""
+    """Detect a key or value that happens to contain the digits of an operation's tick.
+
+    The official grader finds operations by searching for those digits, so it matches extra lines.
+    """
     lines = lost.lines_containing(f"{lost.log.test} operation")
     times = sorted(without_brackets(cut(line.text, 3)).strip() for line in lines)
     if not lost.is_official or not times or not times[0].isdigit():
         return
-    # The grader takes the key of most checks from the lines of step 1, and that of 3.1 from 3.1.
+    # The grader takes the key for check 3.1 from step 3.1, and for most other checks from step 1.
     index = 2 if lost.part == "3.1" else 0
     if index >= len(times):
         return
@@ -129,7 +138,7 @@ def misread_times(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def redundant_copies(lost: LostCheck) -> Iterator[LossCause]:
-    """Stabilisation made copies that were not missing."""
+    """Detect that stabilisation made copies of keys that were not needed."""
     log = lost.log
     copies = [a for a in log.requests.unmatched if a.kind == "create" and a.role == "server"]
     if not copies or not log.group.failures:
@@ -149,7 +158,7 @@ def redundant_copies(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def stale_copies(lost: LostCheck) -> Iterator[LossCause]:
-    """Copies or reads of an updated key have the old value."""
+    """Detect copies or reads that have a key's old value after a successful update."""
     found = lost.log.requests.stale_results()
     if found:
         update, first = found[0]
@@ -170,7 +179,10 @@ def stale_copies(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def misaddressed_creates(lost: LostCheck) -> Iterator[LossCause]:
-    """The holders of keys are unknown, since replicas log with the coordinator's address."""
+    """Detect creates whose replicas all log the coordinator's address (strict checks only).
+
+    The log then does not show which peers stored the key.
+    """
     log = lost.log
     if lost.is_official or log.test == "create":
         return
@@ -190,7 +202,7 @@ def misaddressed_creates(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def debug_lines(lost: LostCheck) -> Iterator[LossCause]:
-    """Debug output contains the grader's phrases for operations and results."""
+    """Detect debug output that the official grader counts as an operation or a result."""
     for what in ("operation", "success", "fail"):
         yield from misread_lines(
             lost, f"{lost.log.test} {what}", "record", OperationRecord, ResultRecord
@@ -198,10 +210,12 @@ def debug_lines(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def results_without_request(lost: LostCheck) -> Iterator[LossCause]:
-    """Results belong to no client operation, such as those of stabilisation."""
+    """Detect create or delete results that belong to no client request, as from stabilisation."""
     log = lost.log
     unmatched = [result for result in log.requests.unmatched if result.kind == log.test]
-    if lost.is_official:  # it counts successes, and in its second check the fails of one key
+    # The official grader counts successes in its first check, and fails of the invalid key in its
+    # second.
+    if lost.is_official:
         unmatched = [r for r in unmatched if r.ok == (lost.part == "1")]
         unmatched = [r for r in unmatched if r.ok or r.key == INVALID_KEY]
     if not unmatched or log.test not in ("create", "delete"):

@@ -1,4 +1,4 @@
-"""What a student has to mend: the distinct causes in all lost checks, and what each one cost."""
+"""Summarise what a student has to fix: each distinct defect, and the points that it cost."""
 
 from collections.abc import Iterable, Iterator, Sequence
 
@@ -11,10 +11,10 @@ from ringscope.course.report import Cause, Check
 from ringscope.grader.causes import defects
 from ringscope.phrasing import join_words, pluralize
 
-#: By the first word of a check's id: its scenario.
+#: Maps the first word of a check's id to the name of its scenario.
 _SCENARIOS: dict[str, str] = {test: test for test in STORE_TESTS}
 _SCENARIOS |= {short: test for test, short in MEMBERSHIP_TESTS.items()}
-#: Each check builds on those before it; checks that are not here keep their order, after these.
+#: The order in which to fix checks, since each depends on earlier ones. Unlisted checks come last.
 _ORDER = (
     "single.join", "multi.join", "single.completeness", "single.accuracy", "multi.completeness",
     "multi.accuracy", "drop.join", "drop.completeness", "create.1", "delete.1", "read.1",
@@ -25,11 +25,14 @@ _OTHER_RUN = "With its own seed and memory, the graded run may have crashed at a
 
 
 class ToMend(msgspec.Struct, frozen=True):
-    """A cause with the reasons that it has in any check, and the finding of the first.
+    """One defect that a student has to fix, merged over all checks that it affects.
 
-    scenario: that of the log which the finding cites; empty if it is not one of the course's.
-    checks, points: the ids of the checks that it is a cause in, and the points that they lost.
-    shared: those of the points that have another cause too, and need both mended.
+    Attributes:
+        cause: The cause from the first affected check, with the reasons from all of them.
+        scenario: The scenario whose log the finding cites. Empty if it is not a course scenario.
+        checks: The ids of the affected checks.
+        points: The total points that these checks lost.
+        shared: How many of these points also have another cause, so that both must be fixed.
     """
 
     cause: Cause
@@ -40,7 +43,7 @@ class ToMend(msgspec.Struct, frozen=True):
 
     @property
     def cost(self) -> str:
-        """The points and where they were lost, in words."""
+        """The lost points and the affected checks as text, such as "10 points in single.join"."""
         where = f"{pluralize(self.points, 'point')} in {join_words(self.checks, 6)}"
         if not self.shared:
             return where
@@ -48,7 +51,7 @@ class ToMend(msgspec.Struct, frozen=True):
         return f"{where}; {some} of them have another cause too"
 
     def lines(self) -> Iterator[str]:
-        """Yield what follows its title and cost, as lines of text."""
+        """Yield the details as lines of text: the finding, a log line and the possible reasons."""
         yield self.cause.finding
         if line := self.cause.line:
             log = f"{self.scenario}, " if self.scenario else ""
@@ -61,7 +64,10 @@ class ToMend(msgspec.Struct, frozen=True):
 
 
 def what_to_mend(checks: Iterable[Check]) -> list[ToMend]:
-    """Return the distinct causes in the checks of one rubric, in the order of mending."""
+    """Return the distinct defects that cost points in `checks`, in the order to fix them.
+
+    Crashes and early stops come first. All checks must belong to the same rubric.
+    """
     found: dict[str, ToMend] = {}
     for check in in_mending_order(checks):
         if (lost := check.max - check.points) <= 0:
@@ -81,18 +87,21 @@ def what_to_mend(checks: Iterable[Check]) -> list[ToMend]:
 
 
 def _defect(cause: Cause) -> str:
-    """Causes in the grade books of releases up to 0.10 have no id, and are still listed once."""
+    """Return a key that identifies the cause's defect: its id, or else its title.
+
+    Causes in grade books of releases up to 0.10 have no id.
+    """
     return cause.id or cause.title
 
 
 def in_mending_order(checks: Iterable[Check]) -> list[Check]:
-    """Return checks so that none depends on a later one, as removals depend on joins."""
+    """Sort checks so that each follows those that it depends on, such as removals after joins."""
     places = {name: place for place, name in enumerate(_ORDER)}
     return sorted(checks, key=lambda check: places.get(check.id, len(places)))
 
 
 def scenario_of_check(check: Check) -> str:
-    """Return the course's scenario that a check is about; "" for any other."""
+    """Return the name of the course scenario that `check` belongs to, or "" if there is none."""
     return _SCENARIOS.get(check.id.removeprefix("strict.").split(".")[0], "")
 
 
@@ -104,9 +113,13 @@ def _causes(check: Check) -> Sequence[Cause]:
 
 
 def with_crash(check: Check, ended: str, site: str) -> Check:
-    """Return a check of a run that crashed, with the crash as a cause if it can have cost points.
+    """Return `check` with the program's crash as its first cause, if that may have cost points.
 
-    One in a destructor has not.  site: sentences on the line at which it crashes; may be empty.
+    A crash after the run, such as in a destructor, costs no points.
+
+    Args:
+        ended: How the program ended, as text.
+        site: Sentences about the line at which the program crashes, or "" if that is unknown.
     """
     why = check.explanation
     known = next(filter(_may_be_crash, why.defects), None) if why else None

@@ -1,10 +1,20 @@
-"""The words of advice: names for the parts of a student's code, and shared reasons."""
+"""Text for advice: the names of the parts of a student's code, and reasons that detectors share."""
 
 from typing import NamedTuple
 
 
 class Names(NamedTuple):
-    """What the student's code calls its parts."""
+    """The names of the student's functions and variables, which differ between C++ and Python.
+
+    Attributes:
+        tick: The function that does the periodic membership work.
+        stabilise: The function that repairs replicas after the ring changes.
+        serve: The function that handles store messages.
+        keep: The function that stores a new key.
+        replicas: The function that finds the replicas of a key.
+        members: The member list.
+        store: The table of keys and values.
+    """
 
     is_cpp: bool
     tick: str
@@ -16,7 +26,7 @@ class Names(NamedTuple):
     store: str
 
     def client(self, kind: str) -> str:
-        """Return the function that gets a client's operation."""
+        """Return the name of the function that starts a client operation of `kind`, like "read"."""
         return f"client{kind.title()}" if self.is_cpp else kind
 
 
@@ -43,15 +53,15 @@ OF_A_NODE = Names(
 
 
 class OfCpp(str):
-    """A reason that names a part of the course's C++, so that a node in Python cannot have it."""
+    """A reason that mentions the course's C++ code. It is left out of advice for Python nodes."""
 
 
 class OfLog(str):
-    """A reason that a log leaves open, and that a live run would have seen."""
+    """A reason that is shown only if there is no live run, because a run would have revealed it."""
 
 
 def not_find_nodes(names: Names) -> str:
-    """Return the reason that a coordinator does not ask the replicas."""
+    """Return the reason to show when a request goes to peers that are not its key's replicas."""
     return f"the request goes to other peers than {names.replicas} returns"
 
 

@@ -1,4 +1,4 @@
-"""The last links of an operation: its coordinator counts the replies, and logs one result."""
+"""Check an operation's last steps: the coordinator counts the replies and logs one result."""
 
 from functools import partial
 
@@ -9,17 +9,17 @@ from ringscope.grader.causes.lost_check import LossCause
 from ringscope.grader.logs.course_log import ANSWER_DUE
 from ringscope.grader.logs.records import quote_line
 
-#: The course's test waits this many ticks for the fail of an operation without a quorum.
+#: The course's test waits this many ticks for an operation without a quorum to fail.
 _PATIENCE = 50
 
 
 def is_settled(way: Journey) -> bool:
-    """Return whether the coordinator logs exactly the result that is due."""
+    """Return whether the operation's coordinator logs the correct result, once and in time."""
     return _fault(way) is None
 
 
 def counted(way: Journey) -> LossCause | None:
-    """Return the cause if the coordinator logs another result than its replies call for."""
+    """Return the cause if the coordinator's result is missing, wrong, repeated or late."""
     if (fault := _fault(way)) is None:
         return None
     live, (defect, logs, line) = way.live, fault
@@ -44,7 +44,7 @@ def counted(way: Journey) -> LossCause | None:
     shown = [way.results[line]] if line is not None else []
     place = "".join(map(live.decider if defect.link == "counted" else live.logger, shown))
     if defect == defects.QUORUM_IGNORED and not _is_early(way):
-        # Where other operations succeed, replies are counted.
+        # The code that logs success for other operations is where replies are counted.
         results = (one for other in live.log.requests.all for one in other.successes)
         success = min(results, key=lambda one: one.kind != way.kind, default=None)
         place = live.decider(success) if success else place
@@ -61,14 +61,18 @@ def _has_quorum(way: Journey) -> bool:
 
 
 def _fault(way: Journey) -> tuple[defects.Defect, str, int | None] | None:
-    """Return what is wrong with the results: the defect, words, and the index of the result."""
+    """Return what is wrong with the coordinator's results, or None if they are correct.
+
+    The tuple has the defect, a phrase that says what the coordinator logs, and the index of the
+    wrong result. The index is None if there is no result.
+    """
     has_quorum, results = _has_quorum(way), way.results
     is_ok = has_quorum and way.should_succeed
     if not results:
         defect = defects.REFUSALS_IGNORED if has_quorum else defects.NO_FAIL
         return (
             defects.QUORUM_IGNORED if is_ok else defect,
-            # A much later line cannot be told from one for another operation.
+            # A much later line could belong to another operation.
             f"logs no result up to tick {min(way.live.end, way.tick + _PATIENCE)}",
             None,
         )
@@ -88,7 +92,7 @@ def _fault(way: Journey) -> tuple[defects.Defect, str, int | None] | None:
 
 
 def _same_number(way: Journey) -> Journey | None:
-    """Return another operation that its coordinator waits for under the same number."""
+    """Return another operation with the same coordinator, tick and transaction number, if any."""
     together = (
         one
         for one in way.live.log.requests.all

@@ -1,4 +1,4 @@
-"""What the links of a live and of a failed member both ask about entries of `memberList`."""
+"""Helpers for examining `memberList` entries, used for both live and failed members."""
 
 from collections.abc import Iterator
 
@@ -8,27 +8,35 @@ from ringscope.grader.causes.live_run import LiveRun, Turn, View
 from ringscope.grader.causes.lost_check import LossCause
 from ringscope.phrasing import join_words
 
-#: The template's TFAIL.  Many solutions rightly ignore news of an entry that is older.
+#: The template's TFAIL, in ticks. Many correct solutions ignore updates for an older entry.
 TFAIL = 5
 _HEARTBEAT, _LESS = r"(?i:heart_?beat|\bhb)", r"(?<![-<>])[<>]=?(?![<>=])"
-#: Conditions with a heartbeat on both sides of `<` or `>`, and then those with one anywhere.
+#: Patterns for conditions that compare heartbeats. The first needs a heartbeat on both sides of `<`
+#: or `>`. The second is a fallback that accepts one anywhere.
 _COMPARES = (
     rf"\bif\b.*{_HEARTBEAT}[^&|]*{_LESS}[^&|]*{_HEARTBEAT}",
     rf"\bif\b(?!.*(?i:type))(?=.*{_HEARTBEAT})(?=.*{_LESS})",
 )
+#: The maximum number of comparing lines that advice names.
 _NAMED = 3
-#: Smaller numbers are in nearly every message, as ids and counts.
+#: The smallest heartbeat worth searching for. Most messages have lower numbers as ids or counts.
 _DISTINCT = 11
 
 
 def counts(view: View, peer: int) -> list[int]:
-    """Return the heartbeats that a peer has of itself: in its `Member`, and in its own entry."""
+    """Return the values of `peer`'s own heartbeat in `view`, which holds that peer's variables.
+
+    There are up to two: `Member.heartbeat`, and the heartbeat in the peer's own list entry.
+    """
     own = view.entry(peer)
     return [one for one in (view.heartbeat, own.heartbeat if own else -1) if one != -1]
 
 
 def renews(turn: Turn, member: int) -> bool:
-    """Return whether a turn adds an entry, or gives it another timestamp that is no mark."""
+    """Return whether `turn` adds the entry for `member` or gives it a new timestamp.
+
+    A lower timestamp counts only if the turn handled a message. Otherwise it is taken for a marker.
+    """
     old, new = turn.before.entry(member), turn.after.entry(member)
     if old is None or new is None:
         return new is not None
@@ -36,7 +44,12 @@ def renews(turn: Turn, member: int) -> bool:
 
 
 def storing(live: LiveRun, is_handling: bool = True) -> tuple[str, str]:
-    """Return where heartbeats are stored, and a sentence if few lines compare them."""
+    """Guess the `file:line` at which the student's code stores heartbeats.
+
+    Returns the location, and a sentence that names the lines which compare heartbeats. The sentence
+    is empty if there are no or many such lines, or if `is_handling` is false. Pass false if the
+    peer was not handling a message.
+    """
     lines = next(filter(None, map(live.lines_with, _COMPARES)), ())
     if is_handling and 0 < len(lines) <= _NAMED:
         where = lines[0].quote if len(lines) == 1 else join_words(one.place for one in lines)
@@ -45,7 +58,10 @@ def storing(live: LiveRun, is_handling: bool = True) -> tuple[str, str]:
 
 
 def too_high(live: LiveRun, member: int, until: int) -> LossCause | None:
-    """Return a turn up to a tick that stores a higher heartbeat than its member has got to."""
+    """Return the cause if a peer stores a higher heartbeat for `member` than the member has.
+
+    Only ticks up to and including `until` are examined.
+    """
     earlier = (one for one in _inflating(live, member) if one.tick <= until)
     if not (turns := sorted(earlier, key=lambda one: one.tick)):
         return None
@@ -71,7 +87,7 @@ def too_high(live: LiveRun, member: int, until: int) -> LossCause | None:
 
 
 def _inflating(live: LiveRun, member: int) -> Iterator[Turn]:
-    """Yield the turns that store a heartbeat which neither its member nor the sender had."""
+    """Yield the turns that store a heartbeat of `member` that neither it nor the sender had."""
     for peer in (one for one in live.log.group.members if one != member):
         for turn in live.changes(peer, member):
             own, new = counts(live.view(turn.tick, member), member), turn.after.entry(member)

@@ -1,4 +1,4 @@
-"""Follows the last heartbeat of a failed member to a peer that does not remove it exactly once."""
+"""Diagnose why a peer never removed a failed member, or removed it more than once."""
 
 from collections.abc import Sequence
 from functools import partial
@@ -13,12 +13,15 @@ from ringscope.grader.causes.lost_check import LossCause
 from ringscope.grader.logs.records import JoinedRecord, RemovedRecord, quote_line
 from ringscope.phrasing import peer_set
 
-#: After this many ticks, no news of a failed peer is under way any more.
+#: This many ticks after a failure, gossip should have no newer heartbeats of the failed peer.
 _LAST_NEWS = 60
 
 
 def missing_removal(live: LiveRun) -> LossCause | None:
-    """Return the first broken link of a removal that a survivor does not log."""
+    """Return why a surviving peer never logs the removal of a failed member.
+
+    Only the first missing removal is examined. Returns None if there is none or no cause is found.
+    """
     group = live.log.group
     pairs = ((peer, member) for member in group.failed for peer in group.survivors)
     missing = next((one for one in pairs if one[1] not in group.removals.get(one[0], ())), None)
@@ -26,9 +29,10 @@ def missing_removal(live: LiveRun) -> LossCause | None:
 
 
 def repeated_removal(live: LiveRun, until: int) -> LossCause | None:
-    """Return the first broken link of a removal that is logged again before a tick.
+    """Return why a peer logs the removal of a failed member again before tick `until`.
 
-    Only where several peers fail does the course count them.
+    Returns None if no cause is found. It also does if only one peer fails, because the course
+    counts repeated removals only in the test with several failures.
     """
     group = live.log.group
     for one in live.log.records.of(RemovedRecord) if len(group.failed) > 1 else ():
@@ -40,7 +44,7 @@ def repeated_removal(live: LiveRun, until: int) -> LossCause | None:
 
 
 def follow_removal(live: LiveRun, peer: int, member: int) -> LossCause | None:
-    """Return the first broken link for a peer that never logs the removal of a failed member."""
+    """Return why `peer` never logs the removal of the failed `member`, or None if unknown."""
     group, changes = live.log.group, live.changes(peer, member)
     failed_at, tick = group.failed[member].tick, live.function("tick")
     if not changes and member not in group.joins.get(peer, ()):
@@ -95,7 +99,10 @@ def follow_removal(live: LiveRun, peer: int, member: int) -> LossCause | None:
 
 
 def _kept_fresh(live: LiveRun, late: Sequence[Turn], member: int, about: str) -> LossCause | None:
-    """Return the cause if these turns change the entry of a member long after its failure."""
+    """Return the cause for the turns `late`, which update an entry long after `member` failed.
+
+    `about` describes the failed member, for use in the finding.
+    """
     turn = late[0]
     old, new = turn.before.entry(member), turn.after.entry(member)
     highest = [one.heartbeat for one in (new, late[-1].after.entry(member)) if one]

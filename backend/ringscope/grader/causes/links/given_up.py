@@ -1,4 +1,4 @@
-"""The moment at which a peer gives up a live member, and the history of that member's entry."""
+"""Find the moment at which a peer wrongly treats a live member as failed, and what led to it."""
 
 from collections.abc import Sequence
 from typing import NamedTuple
@@ -10,12 +10,18 @@ from ringscope.grader.causes.live_run import LiveRun, Turn
 from ringscope.grader.causes.lost_check import LossCause
 from ringscope.grader.logs.records import RemovedRecord
 
-#: No news can be expected within this many ticks.
+#: No new heartbeat can be expected to arrive within this many ticks.
 AT_ONCE = 2
 
 
 class Moment(NamedTuple):
-    """At `tick`, in `turn`, a `peer` `does` something to a live `member`, and logs a `removal`."""
+    """The moment at which `peer` wrongly treats the live `member` as failed.
+
+    Attributes:
+        does: The peer's action as a verb for messages: "removes", "erases" or "stops sending to".
+        turn: The turn in which it happened, if known.
+        removal: The logged removal, if there is one.
+    """
 
     tick: int
     peer: int
@@ -26,27 +32,35 @@ class Moment(NamedTuple):
 
 
 def first_given_up(live: LiveRun, until: int) -> Moment | None:
-    """Return the first removal or erasure of a live member, unless the network may be to blame."""
+    """Return the first moment at which a peer removes or erases a live member, up to `until`.
+
+    Returns None if there is none, or if message loss or an injected fault may be to blame.
+    """
     group = live.log.group
     logged = [
         Moment(one.tick, one.peer, one.member, "removes", live.turn_of(one), one)
         for one in group.false_removals[:1]
     ]
-    # Some erase a suspect, and take it back without a line; that costs nothing.
+    # Some solutions erase a suspect and add it back without logging, which costs no points. So only
+    # entries that are still missing at `until` count.
     erased = [
         Moment(turn.tick, peer, member, "erases", turn)
         for peer in group.members
         for member in {*group.members} - {*live.view(until, peer).ids} - {peer}
         for turn in live.changes(peer, member)[-1:]
         if not logged and turn.tick <= until and group.is_alive(member, turn.tick)
-        if len(turn.after.ids) < len(turn.before.ids)  # else another has taken its place
+        if len(turn.after.ids) < len(turn.before.ids)  # Otherwise it was overwritten.
     ]
     first = min([*logged, *erased], key=lambda one: one.tick, default=None)
     return first if first and first.tick <= until and live.is_calm else None
 
 
 def last_word(live: LiveRun, peer: int, until: int) -> Moment | None:
-    """Return when a peer stops sending before `until`, with the member that is longest silent."""
+    """Return the moment just after the last message that `peer` sent before tick `until`.
+
+    The moment's member is the one with the oldest entry in the peer's list. Returns None if the
+    list has no other member.
+    """
     sent = to_others(live, range(until), peer)
     tick = sent[-1].tick + 1 if sent else 0
     view = live.view(tick, peer)
@@ -58,11 +72,13 @@ def last_word(live: LiveRun, peer: int, until: int) -> Moment | None:
 
 
 class GivenUp:
-    """A `Moment`, and what led to it.
+    """The history of a live member's entry, up to the `Moment` when a peer treated it as failed.
 
-    changes: the earlier turns that have added or changed the member's entry.
-    renewal: the last of them that has given it a timestamp; entry: what that has stored.
-    gap: the ticks from there, or else from its join, to the moment.
+    Attributes:
+        changes: The peer's earlier turns that added or changed the entry.
+        renewal: The last of these turns that gave the entry a new timestamp, if any.
+        entry: The entry as `renewal` stored it.
+        gap: The ticks from `renewal`, or else from the logged join, to the moment.
     """
 
     def __init__(self, live: LiveRun, moment: Moment) -> None:
@@ -80,7 +96,7 @@ class GivenUp:
 
     @property
     def place(self) -> str:
-        """The line that logs the removal, or else the function that does it."""
+        """The `file:line` that logged the removal, or else that of the responsible function."""
         removal, is_handling = self.moment.removal, self.turn and self.turn.handled
         logger = self.live.logger(removal) if removal else ""
         return logger or self.live.function("receive" if is_handling else "tick").place
@@ -88,12 +104,12 @@ class GivenUp:
     def cause(
         self, defect: Defect, seen: str, reasons: Sequence[str] = (), *, place: str, tick: int
     ) -> LossCause:
-        """Return the cause for what was `seen` at a link."""
+        """Create a cause whose text describes the wrong removal, followed by `finding`."""
         cause = LossCause(defect, seen, reasons, peers=[self.peer], place=place, tick=tick)
         return self.preceded(cause)
 
     def preceded(self, cause: LossCause) -> LossCause:
-        """Return a cause whose finding begins with the moment."""
+        """Prepend a sentence about the wrong removal to `cause.finding`, and return `cause`."""
         whom = "itself" if self.member == self.peer else f"the live peer {self.member}"
         moment = f"Peer {self.peer} {self.moment.does} {whom} at tick {self.tick}."
         cause.finding = f"{moment} {cause.finding}"

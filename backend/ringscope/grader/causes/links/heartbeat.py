@@ -1,4 +1,4 @@
-"""Chooses the heartbeat to follow for a lost check of MP1."""
+"""Choose which joins or removals to diagnose for a membership (MP1) check that lost points."""
 
 from collections.abc import Iterator
 
@@ -14,14 +14,17 @@ from ringscope.grader.logs.records import JoinedRecord, RemovedRecord
 
 
 def heartbeat(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
-    """The first link that breaks between a peer's start and the log of its removal."""
+    """Detect the first membership step that fails in the run, from joining to logging a removal."""
     follow = _joins if lost.part == "join" else _removals
     if cause := not_joined(live) or backlog(live) or follow(lost, live):
         yield cause
 
 
 def before_crash(live: LiveRun) -> LossCause | None:
-    """Return a link that has broken before the program crashed, and costs points by itself."""
+    """Return the cause of a bogus join or a false removal before the program crashed, if any.
+
+    Either would cost points even without the crash.
+    """
     joins, members = live.log.records.of(JoinedRecord), live.log.group.members
     strangers = [one for one in joins if one.member not in members and one.tick < live.end]
     return wrong_line(live, strangers) or false_removal(live, live.end - 1)
@@ -33,7 +36,10 @@ def _joins(lost: LostCheck, live: LiveRun) -> LossCause | None:
 
 
 def _removals(lost: LostCheck, live: LiveRun) -> LossCause | None:
-    """Only the check of accuracy counts false and repeated removals; the earlier is followed."""
+    """Return the cause of wrong or missing removals, or None if none is found.
+
+    Only the accuracy check counts false and repeated removals. The earlier of the two is diagnosed.
+    """
     log, is_exact = lost.log, lost.part == "accuracy"
     until = live.end if is_exact else log.conditions.crash_tick
     first = min((one.tick for one in log.group.false_removals if one.tick <= until), default=None)

@@ -1,4 +1,4 @@
-"""The first link: a peer asks the introducer, gets an answer, and is in the group."""
+"""Check the first membership step: a peer sends a join request, gets a reply and joins."""
 
 import re
 from functools import partial
@@ -16,16 +16,19 @@ from ringscope.grader.causes.lost_check import LossCause
 from ringscope.grader.causes.members import INTRODUCER
 from ringscope.phrasing import peer_set
 
-#: No protocol that can notice a failure is silent for this many ticks.
+#: A protocol that detects failures is never silent for this many ticks.
 SILENCE = 50
-#: Until this tick the news of joins may be under way.
+#: Until this tick, messages about the initial joins may still be spreading.
 JOINING = 15
-#: The template's JOINREP, and what students call it instead.
+#: Matches the template's JOINREP, and the other names that students give it.
 _REPLY = re.compile(r"(?i)JOIN_?(REP|RSP|RES|ACK)")
 
 
 def not_joined(live: LiveRun) -> LossCause | None:
-    """Return where the way into the group ends for the first peer that stays outside."""
+    """Return why a peer never enters the group, or None if no peer stays outside.
+
+    For a Python node, this checks only that some peer sends a message to another.
+    """
     if not live.has_introducer:
         return _of_a_node(live)
     end = min(live.log.conditions.crash_tick - 1, live.end)
@@ -41,7 +44,7 @@ def not_joined(live: LiveRun) -> LossCause | None:
 
 
 def has_left(live: LiveRun) -> LossCause | None:
-    """Return the cause if a peer that is alive gives up its `inGroup` for good."""
+    """Return the cause if a live peer sets `inGroup` back to false and never rejoins."""
     for peer in live.log.group.survivors:
         if _was_in_group(live, peer) and not live.view(live.end, peer).in_group:
             turn = next(one for one in reversed(live.turns[peer]) if one.before.in_group)

@@ -1,4 +1,4 @@
-"""All that belongs to one operation in a live run: its messages, its replicas and its lines."""
+"""Collect the messages, replicas and log lines that belong to one operation in a recorded run."""
 
 from collections.abc import Sequence
 from functools import cached_property
@@ -11,10 +11,14 @@ from ringscope.grader.logs.records import ResultRecord
 
 
 class Journey:
-    """The way of an `operation`, whose lines in the log are those of `request`.
+    """The messages and log lines of one client operation in a recorded run.
 
-    requests: the messages that its coordinator sends first.
-    asked: the replicas that they go to, and the coordinator if it serves itself without one.
+    Attributes:
+        operation: The event that started the operation.
+        request: The same operation as parsed from the log.
+        requests: The messages that were sent for the operation in its first tick.
+        asked: The targets of `requests`, plus the coordinator if it acts as a replica without
+            sending itself a message.
     """
 
     def __init__(self, live: LiveRun, operation: OperationStarted, request: LoggedRequest) -> None:
@@ -29,7 +33,10 @@ class Journey:
 
     @classmethod
     def of(cls, live: LiveRun, request: LoggedRequest) -> "Journey | None":
-        """Return the way of a logged request; None if the run ends before its answer is due."""
+        """Find the logged `request` in the run, and return its trace.
+
+        Returns None if the run has no such operation, or ends before the answer is due.
+        """
         logged = request.tick, request.operation.kind, request.key
         found = (one for one in live.operations if (one.tick, one.kind, one.key) == logged)
         one = next(found, None)
@@ -37,28 +44,32 @@ class Journey:
 
     @property
     def reached(self) -> Sequence[Sent]:
-        """The requests to replicas that are alive when they arrive."""
+        """The coordinator's requests whose target replica is alive when they arrive."""
         group = self.live.log.group
         return [one for one in self.requests if group.is_alive(one.target, self.tick + 1)]
 
     @property
     def should_succeed(self) -> bool:
-        """Whether a replica that is asked should succeed."""
+        """Whether replicas should report success, which is true except for the invalid key."""
         return self.key != INVALID_KEY
 
     @cached_property
     def creation(self) -> "Journey | None":
-        """The way of the create of its key, if that is another operation."""
+        """The trace of the create of this key, or None if it is unknown or is this operation."""
         creates = self.live.log.requests.for_key("create", self.key)
         return Journey.of(self.live, creates[0]) if creates and self.kind != "create" else None
 
     def value_at(self, peer: int, tick: int) -> str | None:
-        """Return the value of its key in a peer's table at the end of a tick; None: it has none."""
+        """Return the value that `peer` stores for the operation's key after `tick`, or None."""
         copies = (one for one in self.live.copies if (one.peer, one.key) == (peer, self.key))
         return next(reversed([one.value for one in copies if one.tick <= tick]), None)
 
     def lines_of(self, replica: int) -> list[ResultRecord]:
-        """Return what a replica logs for it, whatever kind, key and address the lines have."""
+        """Return the lines that `replica` logs for this operation.
+
+        This includes lines with a wrong kind, key or address that it logs while handling the
+        request.
+        """
         turns = [one.turn for one in self.requests if one.target == replica and one.turn]
         during = (one for turn in turns for one in turn.logged if isinstance(one, ResultRecord))
         own = (one for one in self.request.replies if self._author(one) == replica)
@@ -67,12 +78,12 @@ class Journey:
 
     @cached_property
     def replies(self) -> Sequence[Sent]:
-        """The messages that replicas send after its requests."""
+        """The messages that the replicas send for this operation after its first tick."""
         return [one for one in self.messages if one.tick > self.tick and one.source in self.asked]
 
     @cached_property
     def results(self) -> Sequence[ResultRecord]:
-        """What its coordinator logs as the result, whatever kind and key the lines have."""
+        """The coordinator's result lines for this operation, even with a wrong kind or key."""
         turns = {one.turn for one in self.replies if one.target == self.coordinator}
         strays = (
             one
@@ -85,7 +96,7 @@ class Journey:
 
     @cached_property
     def own_id(self) -> int | None:
-        """The number that the student's code has for it."""
+        """The transaction number that the student's code gave this operation, if known."""
         sent = (self.live.fields_of(one).get("transID") for one in self.requests)
         logged = (one.transaction for one in self.request.replies)
         return next((int(one) for one in sent if one), next(logged, None))
@@ -95,6 +106,9 @@ class Journey:
 
     @cached_property
     def _of_others(self) -> list[ResultRecord]:
-        """A coordinator may look at all that it waits for after each message."""
+        """The coordinators' result lines of all operations.
+
+        A peer may log these while it handles an unrelated request, so they are not replica lines.
+        """
         requests = self.live.log.requests.all
         return [line for one in requests for line in one.results]

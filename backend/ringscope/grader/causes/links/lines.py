@@ -1,4 +1,4 @@
-"""Holds the lines about members against what their peers did in the same turn."""
+"""Compare each logged join or removal with what the peer did to its list in the same turn."""
 
 from collections.abc import Sequence
 from functools import partial
@@ -13,7 +13,7 @@ from ringscope.grader.logs.records import JoinedRecord, RemovedRecord, quote_lin
 from ringscope.phrasing import peer_set
 
 AboutMember = JoinedRecord | RemovedRecord
-#: A message of so many bytes may be meant to have no list.
+#: A message of up to this many bytes may not be meant to contain a member list.
 _WITHOUT_LIST = 24
 _MISREAD = (
     "the message is read with another layout or count than it was written with",
@@ -22,7 +22,11 @@ _MISREAD = (
 
 
 def wrong_line(live: LiveRun, records: Sequence[AboutMember]) -> LossCause | None:
-    """Return the cause of the first line that names no peer, or not the one that it is about."""
+    """Return the cause of the first join or removal line in `records` with a wrong address.
+
+    An address is wrong if no peer has it, or if it does not fit what the logging peer did in that
+    turn. Returns None if no line is found to be wrong.
+    """
     found = (_checked(live, one, turn) for one in records if (turn := live.turn_of(one)))
     return next(filter(None, found), None)
 
@@ -46,10 +50,10 @@ def _checked(live: LiveRun, record: AboutMember, turn: Turn) -> LossCause | None
     unlogged = changed - logged - {turn.peer}
     is_other = bool(unlogged) and member not in changed
     if is_join and member == turn.peer:
-        # Some log their own join upon the JOINREP, and those of its members later.
+        # Some solutions log their own join on the JOINREP, and the joins of its members later.
         is_other = is_other and not unlogged <= {*group.joins.get(turn.peer, ())}
     if not (is_join or group.is_alive(member, turn.tick)):
-        # Some log a removal long before they erase the entry.
+        # Some solutions log a removal long before they erase the entry.
         is_other = is_other and any(group.is_alive(one, turn.tick) for one in unlogged)
     is_named = member in group.members and f" {address(member)} " in record.line.text
     if is_named and not is_other and record.line.text.split()[0] == address(turn.peer):
@@ -66,7 +70,7 @@ def _checked(live: LiveRun, record: AboutMember, turn: Turn) -> LossCause | None
 
 
 def wrong_erasure(live: LiveRun, until: int) -> LossCause | None:
-    """Return the first turn that erases a live member in place of a failed one."""
+    """Return the cause if a peer erases a live member instead of a failed one by tick `until`."""
     group, start = live.log.group, live.log.group.first_failure or until
     turns = (one for own in live.turns.values() for one in own if start < one.tick <= until)
     for turn in sorted((one for one in turns if one.before is not one.after), key=_tick):
@@ -95,7 +99,7 @@ def wrong_erasure(live: LiveRun, until: int) -> LossCause | None:
 
 
 def misaddressed(live: LiveRun, until: int) -> LossCause | None:
-    """Return where a peer has got an entry from that is no peer's, if it sends to it by a tick."""
+    """Return the cause if a peer lists a nonexistent address and sends to it by tick `until`."""
     refused = (one for one in live.refused if one.tick <= until and not one.is_too_large)
     one = next((one for one in refused if one.target in live.view(one.tick, one.source).ids), None)
     return _stranger(live, one.source, one.target % 2**32) if one else None
@@ -114,7 +118,7 @@ def _unsigned(numbers: Sequence[int]) -> list[int]:
 
 
 def _stranger(live: LiveRun, peer: int, member: int) -> LossCause:
-    """Follow an entry that is no peer's back to the turn that has made it up."""
+    """Trace the nonexistent `member` in the list of `peer` back to the turn that first added it."""
     turn = next(one for one in live.turns[peer] if member in _unsigned(one.after.ids))
     while (message := turn.handled) and member in _unsigned(message.view.ids):
         turn = next(one for one in live.turns[message.source] if member in _unsigned(one.after.ids))
@@ -144,7 +148,7 @@ def _stranger(live: LiveRun, peer: int, member: int) -> LossCause:
 
 
 def _left_out(live: LiveRun, message: Sent) -> set[int]:
-    """Return the members that the sender of a message had known before, and that it lacks."""
+    """Return the members that the sender already knew, but whose ids are not in `message`."""
     before = message.origin.before.ids if message.origin and is_readable(message) else ()
     known = {*before} & {*live.log.group.members} - {message.target}
     return {one for one in known if not has_number(message, one)}

@@ -1,4 +1,7 @@
-"""What any link may ask about a message: whether it was refused, and what is in its bytes."""
+"""Helpers for examining messages: whether the network rejected them, and what their bytes contain.
+
+Students choose their own message formats, so the tests on the bytes are heuristics.
+"""
 
 import re
 from collections.abc import Sequence
@@ -8,24 +11,27 @@ from ringscope.grader.causes.live_run import LiveRun, Refused, Sent, Turn
 from ringscope.grader.causes.lost_check import LossCause
 from ringscope.nodes.cpp.wire import MAX_PAYLOAD
 
-#: A structure with a vector or a pointer in place of the list is no larger.
+#: The maximum size in bytes of a struct that holds a vector or a pointer instead of the list.
 _WITH_POINTER = 120
-#: As students name the answer to a ping.
+#: Matches the names that students give to the answer to a ping.
 _ANSWER = re.compile(r"(?i)(?<![a-z])ACK|PONG|PING_?(RE[PS]|ACK)")
-#: No heartbeat gets this far in the course's 700 ticks.
+#: An upper bound for heartbeats in the course's 700 ticks.
 _COUNTED = 1 << 16
-#: Where programs have their heap and their stack.
+#: The range of addresses in which programs have their heap and their stack.
 _ADDRESSES = range(1 << 22, 1 << 47)
 
 
 def refusal(live: LiveRun, ticks: range, source: int | None = None) -> LossCause | None:
-    """Return the cause of the first message in these ticks that the network did not take."""
+    """Return the cause for the first message that the network rejected in `ticks`, or None.
+
+    If `source` is given, only that peer's messages are considered.
+    """
     found = (one for one in live.refused if one.tick in ticks and source in (None, one.source))
     return next((_refused(live, one) for one in found), None)
 
 
 def refusal_in(live: LiveRun, turn: Turn) -> LossCause | None:
-    """Return the cause of the first message of a turn that the network did not take."""
+    """Return the cause for the first message of `turn` that the network rejected, or None."""
     return next((_refused(live, one) for one in live.refused if one.origin is turn), None)
 
 
@@ -39,7 +45,10 @@ def _refused(live: LiveRun, one: Refused) -> LossCause:
 
 
 def to_others(live: LiveRun, ticks: range, source: int | None = None) -> Sequence[Sent]:
-    """Return the messages about members that a peer, or any, has sent to another in these ticks."""
+    """Return the membership messages sent in `ticks`, except those that peers send to themselves.
+
+    If `source` is given, only that peer's messages are returned.
+    """
     return [
         one
         for one in live.of_membership
@@ -48,14 +57,17 @@ def to_others(live: LiveRun, ticks: range, source: int | None = None) -> Sequenc
 
 
 def has_answers(live: LiveRun) -> bool:
-    """Return whether pings are answered; many call a heartbeat that needs no answer a ping."""
+    """Return whether the student's protocol has a message kind that answers a ping, such as ACK.
+
+    A kind named "ping" proves nothing, since many students use that name for a plain heartbeat.
+    """
     return any(map(_ANSWER.search, live.code.kinds[0]))
 
 
 def has_number(message: Sent, number: int) -> bool:
-    """Return whether the bytes of a message have a number, as an `int` or in digits.
+    """Return whether the payload contains `number`, as a 4-byte `int` or as decimal digits.
 
-    It may be there by chance, so only its absence is evidence.
+    The number may be there by chance, so only its absence is evidence.
     """
     if (number % 2**32).to_bytes(4, "little") in message.payload:
         return True
@@ -63,7 +75,10 @@ def has_number(message: Sent, number: int) -> bool:
 
 
 def is_readable(message: Sent) -> bool:
-    """Return whether its bytes are all that a message carries; peers can follow its pointers."""
+    """Return whether the payload seems to hold all of the message's data, with no pointers.
+
+    Peers share one address space, so a student can send a pointer instead of the data.
+    """
     payload = message.payload
     if len(payload) > _WITH_POINTER or payload.rstrip(b"\0").decode("latin-1").isprintable():
         return bool(payload)
@@ -74,7 +89,10 @@ def is_readable(message: Sent) -> bool:
 
 
 def has_counter(messages: Sequence[Sent]) -> bool:
-    """Return whether a number rises from one of these messages to the next, and is no timestamp."""
+    """Return whether some field increases from the first to the middle to the last message.
+
+    A field that equals the tick of the last message is taken for a timestamp and ignored.
+    """
     by_tick = [*{one.tick: one.payload for one in messages}.values()]
     chosen = by_tick[0], by_tick[len(by_tick) // 2], by_tick[-1]
     return any(
@@ -93,5 +111,5 @@ def _digits(payload: bytes) -> list[int]:
 
 
 def described(message: Sent) -> str:
-    """Return the kind of a message with its size."""
+    """Describe a message by its kind and its size if known, such as "JOINREQ (19 bytes)"."""
     return f"{message.name} ({len(message.payload)} bytes)" if message.payload else message.name

@@ -1,4 +1,4 @@
-"""Follows the news of a member to a peer that never logs its join."""
+"""Diagnose why a peer never logs that another member joined."""
 
 from collections.abc import Sequence
 from functools import partial
@@ -20,7 +20,11 @@ from ringscope.phrasing import peer_set
 
 
 def missing_join(live: LiveRun) -> LossCause | None:
-    """Return the first broken link for a join that is not logged; others learn from peer 1."""
+    """Return the cause of one missing join line, or None if none is missing or no cause is found.
+
+    A member that was added to a list but not logged is examined first. Otherwise the search starts
+    at peer 1, because the other peers get their members from it.
+    """
     group = live.log.group
     pairs = [
         (peer, member)
@@ -34,7 +38,7 @@ def missing_join(live: LiveRun) -> LossCause | None:
 
 
 def follow_join(live: LiveRun, peer: int, member: int) -> LossCause | None:
-    """Return the first broken link between a member and a peer that never logs its join."""
+    """Return why `peer` never logs the join of `member`, or None if that cannot be determined."""
     cause, receive = partial(LossCause, peers=[peer]), live.function("receive")
     if changes := live.changes(peer, member):
         turn = changes[0]
@@ -67,14 +71,14 @@ def follow_join(live: LiveRun, peer: int, member: int) -> LossCause | None:
 
 
 def _knows(live: LiveRun, message: Sent, member: int) -> bool:
-    """Return whether the sender of a message is that member, or had heard of it."""
+    """Return whether the sender of `message` is `member`, or already had it as a member."""
     joined = live.log.group.joins.get(message.source, {}).get(member)
     has_logged = not live.shows_lists and joined is not None and joined.tick <= message.tick
     return has_logged or member in (message.source, *message.view.ids)
 
 
 def _not_taken(live: LiveRun, news: Sequence[Sent], member: int) -> LossCause:
-    """Return the cause if these messages could have told of a member, and did not."""
+    """Return why a peer did not add `member`, although it got `updates` from peers that knew it."""
     carrying = [one for one in news if has_number(one, member) or not is_readable(one)]
     is_carried = nearly_all(carrying, news) or any(one.source == member for one in carrying)
     message = next((one for one in carrying if one.source == member), news[-1])

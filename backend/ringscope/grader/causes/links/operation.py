@@ -1,4 +1,4 @@
-"""Chooses the operation to follow for a lost check of MP2."""
+"""Diagnose a store (MP2) check that lost points, by following its operations step by step."""
 
 from collections.abc import Iterator
 
@@ -9,12 +9,12 @@ from ringscope.grader.causes.live_run import LiveRun
 from ringscope.grader.causes.lost_check import LossCause, LostCheck
 from ringscope.grader.logs.course_log import LoggedRequest
 
-#: So many of a test's hundred operations are followed before the log is asked.
+#: The maximum number of operations to follow before falling back to the log detectors.
 _FOLLOWED = 5
 
 
 def operation(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
-    """The first link that breaks between a client's call and the log of its result."""
+    """Detect the first step that fails between a client's call and the logging of its result."""
     wrong = [one for one, _ in lost.requests if _is_miscounted(lost, one)]
     ways = filter(None, (Journey.of(live, one) for one in wrong[:_FOLLOWED]))
     if cause := next(filter(None, map(_broken_link, ways)), None):
@@ -22,7 +22,7 @@ def operation(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
 
 
 def _is_miscounted(lost: LostCheck, request: LoggedRequest) -> bool:
-    """Return whether the check can have lost its points for this request."""
+    """Return whether `request` may be one of the requests for which the check lost points."""
     if lost.log.test in ("read", "update"):
         return True
     lines = sum(lost.is_counted(request, one) for one in (*request.replies, *request.results))

@@ -1,4 +1,4 @@
-"""The first link of an operation: its coordinator sends it to the right replicas."""
+"""Check an operation's first step: the coordinator sends it to the right replicas."""
 
 from collections.abc import Sequence
 from functools import partial
@@ -19,7 +19,7 @@ _NOTICE = 49
 
 
 def sent(way: Journey) -> LossCause | None:
-    """Return the cause if an operation does not go to the replicas of its key."""
+    """Return the cause if the operation is not sent to its key's replicas, or is sent wrongly."""
     live, copies = way.live, way.live.log.copies
     if not way.requests:
         return _unsent(way)
@@ -52,7 +52,7 @@ def _unsent(way: Journey) -> LossCause | None:
     if refused := refusal(live, range(tick, tick + 1), peer):
         return refused
     if any(one.source == peer and one.tick in (tick, tick + 1) for one in live.of_store):
-        return None  # it sends from a queue, so that its messages cannot be told apart
+        return None  # The peer sends from a queue, so we cannot match messages to operations.
     view, ring, function = live.view(tick, peer), live.ring(tick, peer), live.function(way.kind)
     cause = partial(LossCause, peers=[peer], tick=tick)
     others = len({*view.ids} - {peer})
@@ -84,7 +84,10 @@ def _unsent(way: Journey) -> LossCause | None:
 
 
 def _wrong_content(way: Journey) -> str:
-    """Return in words how a request with the course's text differs from the operation."""
+    """Describe how the first request's kind, key or value differs from the client's operation.
+
+    Returns "" if no difference is found. Key and value are checked only in the course's format.
+    """
     message, fields = way.requests[0], way.live.fields_of(way.requests[0])
     if message.kind in {one.upper() for one in STORE_TESTS if one != way.kind}:
         return f"as {message.kind}"
@@ -96,11 +99,15 @@ def _wrong_content(way: Journey) -> str:
 
 
 def _elsewhere(way: Journey, sends: str) -> LossCause | None:
-    """Return the cause if other peers are asked than have been sent the create."""
+    """Return the cause if the operation goes to different peers than the create of its key did.
+
+    `sends` is the start of the finding, which says where the operation went.
+    """
     live, creation, group = way.live, way.creation, way.live.log.group
     if creation is None:
         return None
-    if len({*creation.asked}) != live.log.copies:  # the test of creates only counts lines
+    # The create test may have missed this, because it only counts lines.
+    if len({*creation.asked}) != live.log.copies:
         return sent(creation) if {*way.asked} - {*creation.asked} else None
     if {one for one in creation.asked if group.is_alive(one, way.tick)} <= {*way.asked}:
         return None
@@ -128,7 +135,11 @@ def _elsewhere(way: Journey, sends: str) -> LossCause | None:
 
 
 def stale_ring(live: LiveRun, peer: int, failed: int, tick: int, seen: str) -> LossCause | None:
-    """Return why a peer still takes one that has `failed` for a replica, as was `seen`."""
+    """Return why `peer` still treats the crashed peer `failed` as a replica at `tick`.
+
+    `symptom` is a sentence for the start of the finding. Returns None if member lists are not
+    visible in this run.
+    """
     since = f"{seen} Peer {failed} has failed at tick {live.log.group.failed[failed].tick}"
     cause = partial(LossCause, peers=[peer], tick=tick)
     if failed in live.view(tick - 1, peer).ids:

@@ -1,4 +1,4 @@
-"""Follows a ping and its answer, in protocols that ask a member whether it is alive."""
+"""Diagnose false removals in protocols that ping a member and wait for its answer."""
 
 import re
 
@@ -9,12 +9,12 @@ from ringscope.grader.causes.live_run import Sent
 from ringscope.grader.causes.lost_check import LossCause
 from ringscope.phrasing import peer_set
 
-#: As students name it.
+#: Matches the names that students give to a ping.
 _PING = re.compile(r"(?i)P[IY]*NG|PROBE")
 
 
 def unanswered(way: GivenUp) -> LossCause | None:
-    """Return the cause if the member sends no answer to the peer's last ping."""
+    """Return the cause if the removed member handled the peer's last ping but did not answer it."""
     if not (ping := next(reversed(_pings(way)), None)) or not (turn := ping.turn):
         return None
     if any(one.target == way.peer for one in turn.sent):
@@ -31,7 +31,7 @@ def unanswered(way: GivenUp) -> LossCause | None:
 
 
 def unnoted(way: GivenUp) -> LossCause | None:
-    """Return the cause if the peer removes in spite of an answer, or does not wait for one."""
+    """Return the cause if the peer removes a member that answered its ping, or had no time to."""
     pings = [one for one in _pings(way) if one.tick >= way.gap.start]
     answers = ((ping, one) for ping in reversed(pings) if ping.turn for one in ping.turn.sent)
     for ping, answer in answers:
@@ -47,7 +47,7 @@ def unnoted(way: GivenUp) -> LossCause | None:
 
 
 def _pings(way: GivenUp) -> list[Sent]:
-    """Return those that the peer has sent the member of its own accord."""
+    """Return the peer's earlier pings to the member, except those sent in response to a message."""
     own = to_others(way.live, range(way.tick), way.peer) if has_answers(way.live) else ()
     pings = (one for one in own if _PING.search(one.kind) and one.target == way.member)
     return [one for one in pings if one.origin and not one.origin.handled]

@@ -1,4 +1,4 @@
-"""The link at which a key gets to a new replica, after one of its old ones has failed."""
+"""Check the repair step: after a replica fails, its keys are copied to a new replica."""
 
 from functools import partial
 
@@ -11,7 +11,10 @@ from ringscope.phrasing import peer_set
 
 
 def repaired(way: Journey, peer: int, lacks: str) -> LossCause | None:
-    """Return why a peer that is asked for a key `lacks` it, as that sentence says."""
+    """Return why the replica `peer` does not have the operation's key, or None if unknown.
+
+    `lacks` is a sentence about the missing key, with which the finding starts.
+    """
     live, group, function = way.live, way.live.log.group, way.live.function("stabilise")
     cause = partial(LossCause, peers=[peer], place=function.place, tick=way.tick + 1)
     own = [one for one in live.copies if (one.peer, one.key) == (peer, way.key)]

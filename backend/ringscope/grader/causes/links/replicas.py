@@ -1,4 +1,4 @@
-"""The links of an operation at its replicas: stored, logged, answered."""
+"""Check an operation's steps at its replicas: handling, storing, logging and replying."""
 
 from functools import partial
 
@@ -13,7 +13,7 @@ from ringscope.phrasing import peer_set
 
 
 def taken(way: Journey) -> LossCause | None:
-    """Return the cause if a replica leaves the request in its queue, and handles other messages."""
+    """Return the cause if a replica leaves the request in its queue but handles other messages."""
     live = way.live
     for request in (one for one in way.reached if one.turn is None):
         if any(one.turn for one in live.of_store if one.target == request.target):
@@ -23,14 +23,14 @@ def taken(way: Journey) -> LossCause | None:
 
 
 def stored(way: Journey) -> LossCause | None:
-    """Return the cause if a replica does nothing, or lacks the key that it should have by then."""
+    """Return the cause if a replica ignores the request, lacks the key or stores a wrong value."""
     live = way.live
     for request in way.reached:
         peer, lines = request.target, way.lines_of(request.target)
         is_kept = way.value_at(peer, way.tick + 1) is not None
         if not (lines or way.replies or (is_kept and way.kind == "create")):
             if not live.has_introducer:
-                return None  # the log of a node has no line for a replica that has not answered
+                return None  # A Python node's log has no line for a replica that has not answered.
             finding = f"{_gets(way, request)}, and neither logs nor sends anything."
             place = live.handler("serve", request).place
             return _at(request, defects.not_handled(way.kind), finding, place=place)
@@ -49,10 +49,11 @@ def stored(way: Journey) -> LossCause | None:
 
 
 def _spoilt(way: Journey, request: Sent) -> LossCause | None:
-    """Return the cause if a replica has stored another value than that of the create."""
+    """Return the cause if the request's target stores a different value than was created."""
     peer, value = request.target, way.creation and way.creation.operation.value
     held = way.value_at(peer, way.tick)
-    # An update may have replaced it, but the course's table takes an empty value for none.
+    # An update may rightly have replaced the value. An empty value is always wrong, because the
+    # course's hash table treats it as a missing key.
     if not value or held is None or value in held or (way.kind != "read" and held):
         return None
     copies = (one for one in way.live.copies if (one.peer, one.key) == (peer, way.key))
@@ -75,7 +76,7 @@ def _spoilt(way: Journey, request: Sent) -> LossCause | None:
 def _lacking(way: Journey, request: Sent) -> LossCause | None:
     live, peer, creation = way.live, request.target, way.creation
     lacks = f"{_gets(way, request)}, and its {live.names.store} does not have that key."
-    if not live.copies:  # the student may keep the keys elsewhere
+    if not live.copies:  # The student may keep the keys outside the hash table.
         lacks = f"{_gets(way, request)}, and logs a fail."
     given = next(
         (one for one in (creation.requests if creation else ()) if one.target == peer), None
@@ -95,7 +96,7 @@ def _lacking(way: Journey, request: Sent) -> LossCause | None:
 
 
 def logged(way: Journey) -> LossCause | None:
-    """Return the cause if a replica does not log exactly the line that its table calls for."""
+    """Return the cause if a C++ replica does not log exactly one correct line for the request."""
     live = way.live
     for request in way.reached if live.has_introducer else ():
         lines, gets = way.lines_of(request.target), _gets(way, request)
@@ -124,7 +125,7 @@ def logged(way: Journey) -> LossCause | None:
                 defect = defects.COPIES_LOGGED
                 instead += f", upon {copy.name} that no client has asked for ({live.sender(copy)})"
             elif line.transaction != lines[0].transaction:
-                continue  # it may be for an earlier operation
+                continue  # The line may belong to an earlier operation.
         else:
             continue
         finding = f"{gets}, and logs {quote_line(line.line)}, {instead}."
@@ -133,7 +134,10 @@ def logged(way: Journey) -> LossCause | None:
 
 
 def wrong_result(way: Journey, line: ResultRecord) -> tuple[defects.Defect, str] | None:
-    """Return the defect of a line with another kind, key or value, and in words what was due."""
+    """Check that the logged `line` has the operation's kind, key and value.
+
+    Returns None if it does. Otherwise returns the defect and a phrase that says what was expected.
+    """
     value = way.operation.value
     if line.kind != way.kind:
         return defects.WRONG_KIND, f"and not the {way.kind}"
@@ -145,7 +149,7 @@ def wrong_result(way: Journey, line: ResultRecord) -> tuple[defects.Defect, str]
 
 
 def answered(way: Journey) -> LossCause | None:
-    """Return the cause if the coordinator does not hear what a replica has found."""
+    """Return the cause if a replica's reply is missing, wrong, or not sent to the coordinator."""
     live = way.live
     for request in (one for one in way.reached if one.target != way.coordinator):
         own = [one for one in way.replies if one.source == request.target]
@@ -154,7 +158,7 @@ def answered(way: Journey) -> LossCause | None:
             ticks = range(way.tick + 1, way.tick + 2)
             later = (one for one in live.of_store if one.tick in ticks and not one.transaction)
             if any(one.source == request.target for one in later):
-                continue  # it answers once its inbox is empty
+                continue  # The replica may answer only after emptying its inbox.
             place = live.handler("serve", request).place
             return (request.turn and refusal_in(live, request.turn)) or _at(
                 request, defects.NO_REPLIES, f"{gets}, and sends no reply.", place=place
@@ -173,7 +177,7 @@ def answered(way: Journey) -> LossCause | None:
 
 
 def _wrong_reply(way: Journey, request: Sent, reply: Sent) -> str:
-    """Return in words how a reply with the course's text differs from what it should tell."""
+    """Describe what is wrong with `reply`, or return "" if it is correct or cannot be parsed."""
     asked, told, value = (
         way.live.fields_of(request),
         way.live.fields_of(reply),

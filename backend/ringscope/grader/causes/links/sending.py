@@ -1,4 +1,4 @@
-"""The links between two peers: a heartbeat is not sent, or is not taken from the queue."""
+"""Check that membership messages are sent, and that their receivers take them from the queue."""
 
 from ringscope.grader.causes import defects
 from ringscope.grader.causes.links.joining import JOINING
@@ -9,7 +9,7 @@ from ringscope.phrasing import pluralize
 
 
 def backlog(live: LiveRun) -> LossCause | None:
-    """Return the cause if a peer leaves many messages in its queue, and takes others."""
+    """Return the cause if a peer handles some membership messages but leaves most in its queue."""
     ticks = range(live.log.conditions.crash_tick - 1)
     for peer in live.log.group.members if live.is_calm else ():
         got = [one for one in live.gossip if one.target == peer and one.tick in ticks[JOINING:]]
@@ -25,7 +25,10 @@ def backlog(live: LiveRun) -> LossCause | None:
 
 
 def silence(live: LiveRun, ticks: range, peer: int | None = None) -> LossCause | None:
-    """Return the cause if a peer, or every one, sends nothing to others in these ticks."""
+    """Return the cause if `peer` sends no membership message to any other peer in `ticks`.
+
+    If `peer` is None, this checks whether the whole group is silent.
+    """
     if not ticks or to_others(live, ticks, peer):
         return None
     if refused := refusal(live, ticks, peer):
