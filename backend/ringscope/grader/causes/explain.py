@@ -57,9 +57,11 @@ def _explain(lost: LostCheck, live: LiveRun | None) -> Check:
     check, known = lost.check, lost.check.explanation
     if known is None:
         return check
-    found = list({one.cause.finding: one for one in _find_causes(lost, live)}.values())[:MAX_CAUSES]
-    causes, said = [one.cause for one in found], [_told(one, live) for one in found]
-    shown, more = _evidence(causes, check.evidence)
+    by_finding = {result.cause.finding: result for result in _find_causes(lost, live)}
+    results = list(by_finding.values())[:MAX_CAUSES]
+    causes = [result.cause for result in results]
+    reported = [_told(result, live) for result in results]
+    shown, omitted = _evidence(causes, check.evidence)
     first = next((line for cause in causes for line in cause.lines), None)
     peers = dict.fromkeys([*known.peers, *(peer for cause in causes for peer in cause.peers)])
     keys = dict.fromkeys([*known.keys, *(key for cause in causes for key in cause.keys)])
@@ -67,10 +69,10 @@ def _explain(lost: LostCheck, live: LiveRun | None) -> Check:
         known,
         peers=tuple(peers)[:MAX_NAMED],
         keys=tuple(keys)[:MAX_NAMED],
-        causes=tuple(cause.text for cause in said) or (hint_for(lost),),
-        defects=tuple(cause for cause in said if cause.id),
+        causes=tuple(cause.text for cause in reported) or (hint_for(lost),),
+        defects=tuple(cause for cause in reported if cause.id),
         specific=bool(causes),
-        more=known.more + more,
+        more=known.more + omitted,
     )
     return replace(
         check,
@@ -92,22 +94,22 @@ def _find_causes(lost: LostCheck, live: LiveRun | None) -> Iterator[Found]:
 
 def _told(found: Found, live: LiveRun | None) -> Cause:
     """Convert a detector's result to the `Cause` stored in a grade, escaping invalid UTF-8."""
-    detector, one = found
-    lines = [shown.line if isinstance(shown, Record) else shown for shown in one.telling]
+    detector, loss = found
+    lines = [shown.line if isinstance(shown, Record) else shown for shown in loss.telling]
     line = next((LogEvidence(at, tick, escape_undecoded(text)) for at, tick, text in lines), None)
-    peers = [shown.peer for shown in one.telling if isinstance(shown, Record)] or one.peers
-    cause = one.defect.cause(
-        escape_undecoded(one.finding),
-        reasons=tuple(str(reason) for reason in one.reasons if _is_possible(reason, live)),
+    peers = [shown.peer for shown in loss.telling if isinstance(shown, Record)] or loss.peers
+    cause = loss.defect.cause(
+        escape_undecoded(loss.finding),
+        reasons=tuple(str(reason) for reason in loss.reasons if _is_possible(reason, live)),
         line=line,
-        kind=one.kind,
-        place=one.place,
-        tick=line.tick if line else one.tick,
+        kind=loss.kind,
+        place=loss.place,
+        tick=line.tick if line else loss.tick,
         peer=peers[0] if peers and peers[0] != UNNAMED else None,
         detector=detector,
     )
-    is_seen = detector in (id_of(heartbeat), id_of(operation)) or one.defect == DEBUG_OUTPUT
-    return _in_code(cause, live, is_seen) if live else cause
+    is_proven = detector in (id_of(heartbeat), id_of(operation)) or loss.defect == DEBUG_OUTPUT
+    return _in_code(cause, live, is_proven) if live else cause
 
 
 def _is_possible(reason: str, live: LiveRun | None) -> bool:
@@ -116,7 +118,7 @@ def _is_possible(reason: str, live: LiveRun | None) -> bool:
     return live.names.is_cpp if isinstance(reason, OfCpp) else not isinstance(reason, OfLog)
 
 
-def _in_code(cause: Cause, live: LiveRun, is_seen: bool) -> Cause:
+def _in_code(cause: Cause, live: LiveRun, is_proven: bool) -> Cause:
     """Return `cause` with its location in the student's code added, if that can be found.
 
     `is_proven` means that the cause was observed directly. Otherwise a single reason is only the
@@ -129,7 +131,7 @@ def _in_code(cause: Cause, live: LiveRun, is_seen: bool) -> Cause:
         origin = f"That line is reached from {caller}."
     if cause.task and not place:
         place = live.function(cause.task).place
-    if len(reasons) == 1 and not is_seen:
+    if len(reasons) == 1 and not is_proven:
         origin, reasons = f"{origin} Perhaps {reasons[0]}.".strip(), []
     return replace(cause, finding=f"{cause.finding} {origin}".strip(), reasons=reasons, place=place)
 

@@ -72,9 +72,9 @@ class LiveCppRun(LiveRun):
         super().__init__(inputs)
         #: Maps the number of a log line to the turn and the call stack that wrote it.
         self._logged = {
-            line.number: own.popleft()
+            line.number: writers.popleft()
             for line in self.log.lines
-            if (own := self._by_text.get(line.text.strip()))
+            if (writers := self._by_text.get(line.text.strip()))
         }
         for record in self.log.records:
             if turn := self.turn_of(record):
@@ -94,13 +94,13 @@ class LiveCppRun(LiveRun):
         turns.append(turn := Turn(tick, peer, call.transaction, handled, view, view))
         if handled:
             handled.turn = handled.turn or turn
-        for _, target, one in call.sent:
-            if not (self._has_mp1 or one.channel == wire.MP2):
+        for _, target, raw in call.sent:
+            if not (self._has_mp1 or raw.channel == wire.MP2):
                 continue
-            sent = Sent(tick, peer, target, one.kind, one.transaction, one.payload, one.stack, turn)
-            (self.of_store if one.channel == wire.MP2 else self.gossip).append(sent)
+            sent = Sent(tick, peer, target, raw.kind, raw.transaction, raw.payload, raw.stack, turn)
+            (self.of_store if raw.channel == wire.MP2 else self.gossip).append(sent)
             turn.sent.append(sent)
-            self._messages[one] = sent
+            self._messages[raw] = sent
         for record in call.records:
             if record[0] == wire.VARIABLES:
                 turn.after = View(record[1])
@@ -110,8 +110,8 @@ class LiveCppRun(LiveRun):
                 _, target, size, stack = record
                 is_too_large = not 0 <= size <= wire.MAX_PAYLOAD
                 self.refused.append(Refused(tick, peer, target, size, stack, is_too_large, turn))
-        if lines := [one for one in call.events if isinstance(one, PeerLogged)]:
-            stacks = [one[-1] for one in call.records if one[0] in _LOGGING]
+        if lines := [event for event in call.events if isinstance(event, PeerLogged)]:
+            stacks = [record[-1] for record in call.records if record[0] in _LOGGING]
             if len(stacks) != len(lines):  # Text for stats.log creates no line in dbg.log.
                 stacks = [b""] * len(lines)
             for line, stack in zip(lines, stacks, strict=True):
@@ -169,13 +169,13 @@ class LiveCppRun(LiveRun):
 
         Helper functions that send messages for several callers are skipped.
         """
-        stacks = {one.stack for one in (*self.gossip, *self.of_store)} | {message.stack}
+        stacks = {sent.stack for sent in (*self.gossip, *self.of_store)} | {message.stack}
         places, others = self.code.lines.of(message.stack), [*map(self.code.lines.of, stacks)]
         for depth, place in enumerate(places[:_HELPERS], 1):
             if all(
-                one[: depth + 1] == places[: depth + 1]
-                for one in others
-                if one[:depth] == places[:depth]
+                other[: depth + 1] == places[: depth + 1]
+                for other in others
+                if other[:depth] == places[:depth]
             ):
                 return str(place)
         return "".join(map(str, places[: _HELPERS + 1][-1:]))
@@ -183,7 +183,7 @@ class LiveCppRun(LiveRun):
     def writer(self, message: Sent) -> str:
         """Return the `file:line` that passed `message` to the network, skipping header files."""
         places = self.code.lines.of(message.stack)
-        written = (str(one) for one in places if not one.file.endswith(".h"))
+        written = (str(place) for place in places if not place.file.endswith(".h"))
         return next(written, "") or self.sender(message)
 
     def logger(self, record: Record) -> str:
@@ -199,8 +199,10 @@ class LiveCppRun(LiveRun):
         places = self.code.lines.of(self._logged.get(record.line.number, (None, b""))[1])
         others = map(self.code.lines.of, {stack for _, stack in self._logged.values()})
         if len(places) > 1 and places[1].function != self.function("serve").name:
-            alike = (one for one in others if one[1:] and one[0].function == places[0].function)
-            if len({one[1] for one in alike}) > 1:
+            alike = (
+                other for other in others if other[1:] and other[0].function == places[0].function
+            )
+            if len({other[1] for other in alike}) > 1:
                 return str(places[1])
         return "".join(map(str, places[:1]))
 
@@ -209,8 +211,10 @@ class LiveCppRun(LiveRun):
 
         Returns "" if there are no or several callers, or if the caller is the template's main loop.
         """
-        stacks = map(self.code.lines.of, {one.stack for one in (*self.gossip, *self.of_store)})
-        callers = {outer for one in stacks for inner, outer in pairwise(one) if str(inner) == place}
+        stacks = map(self.code.lines.of, {sent.stack for sent in (*self.gossip, *self.of_store)})
+        callers = {
+            outer for stack in stacks for inner, outer in pairwise(stack) if str(inner) == place
+        }
         only = callers.pop() if len(callers) == 1 else None
         return str(only) if only and only.function not in _OF_THE_LOOP else ""
 
@@ -243,12 +247,12 @@ class LiveCppRun(LiveRun):
 
         Both strings are empty if the location is unknown, or if the template wrote the line.
         """
-        if any(one.line.number == line.line for one in self.log.records.of(StartedRecord)):
+        if any(record.line.number == line.line for record in self.log.records.of(StartedRecord)):
             return "", ""  # The template logs this line, not the student.
         turn, stack = self._logged.get(line.line, (None, b""))
         if not (turn and (where := self.code.lines.origin(stack))):
             return "", ""
-        one = turn.handled
-        doing = f", while the peer handles {one.name} from peer {one.source}" if one else ""
+        sent = turn.handled
+        doing = f", while the peer handles {sent.name} from peer {sent.source}" if sent else ""
         place = str(self.code.lines.of(stack)[0])
         return place, f"The line of tick {line.tick} is logged in {where}{doing}."

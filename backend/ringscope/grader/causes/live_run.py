@@ -63,8 +63,8 @@ class View:
         """Return the first list entry for `member`, or None if the member is not listed."""
         if member not in self.ids:
             return None
-        at = 3 + 3 * self.ids.index(member)
-        return Entry(self._numbers[at], self._numbers[at + 1])
+        index = 3 + 3 * self.ids.index(member)
+        return Entry(self._numbers[index], self._numbers[index + 1])
 
 
 #: The placeholder view of a Python node, or of a peer that has not started.
@@ -135,9 +135,9 @@ class Turn:
     @property
     def doing(self) -> str:
         """The start of a sentence about this turn, such as "At tick 7 peer 2 takes its turn"."""
-        if one := self.handled:
-            sender = "itself" if one.source == self.peer else f"peer {one.source}"
-            return f"At tick {self.tick} peer {self.peer} handles {one.name} from {sender}"
+        if message := self.handled:
+            sender = "itself" if message.source == self.peer else f"peer {message.source}"
+            return f"At tick {self.tick} peer {self.peer} handles {message.name} from {sender}"
         return f"At tick {self.tick} peer {self.peer} takes its turn"
 
 
@@ -243,7 +243,10 @@ class LiveRun:
                 numbers = event.transactions or [0] * len(event.kinds)
                 rows = zip(event.sources, event.targets, event.kinds, numbers, strict=True)
                 sent = self.of_store if event.layer == "store" else self.gossip
-                sent += (Sent(event.tick, int(a), int(b), kind, n) for a, b, kind, n in rows)
+                sent += (
+                    Sent(event.tick, int(source), int(target), kind, number)
+                    for source, target, kind, number in rows
+                )
             case OperationStarted():
                 self.operations.append(event)
             case CopyStored():
@@ -258,7 +261,7 @@ class LiveRun:
     @cached_property
     def of_membership(self) -> Sequence[Sent]:
         """The messages that may carry membership updates. For a Python node, any message may."""
-        return sorted([*self.gossip, *self.of_store], key=lambda one: one.tick)
+        return sorted([*self.gossip, *self.of_store], key=lambda message: message.tick)
 
     @property
     def with_mp1(self) -> "LiveRun":
@@ -279,13 +282,15 @@ class LiveRun:
 
     def changes(self, peer: int, member: int) -> list[Turn]:
         """Return the turns in which `peer` added, changed or erased its list entry for `member`."""
-        turns = (one for one in self.turns[peer] if one.before is not one.after)
-        return [one for one in turns if one.before.entry(member) != one.after.entry(member)]
+        turns = (turn for turn in self.turns[peer] if turn.before is not turn.after)
+        return [turn for turn in turns if turn.before.entry(member) != turn.after.entry(member)]
 
     @cached_property
     def shows_lists(self) -> bool:
         """Whether any peer has other members in `memberList`. Some students use their own list."""
-        return any({*one.after.ids} - {peer} for peer, own in self.turns.items() for one in own)
+        return any(
+            {*turn.after.ids} - {peer} for peer, turns in self.turns.items() for turn in turns
+        )
 
     def turn_of(self, record: Record) -> Turn | None:
         """Return the turn that logged `record`. Python nodes have no turns, so this is None."""

@@ -80,15 +80,19 @@ class LossCause:
         self.kind, self.place, self.tick = kind, place, tick
         self.defect, self.finding = defect, finding
         self.reasons = (reasons,) if isinstance(reasons, str) else tuple(reasons)
-        self.lines = [one.line if isinstance(one, Record) else one for one in evidence]
+        self.lines = [item.line if isinstance(item, Record) else item for item in evidence]
         self.telling = (telling or evidence)[:1]
         if peers is None:
             peers = sorted(
-                {o.peer for o in evidence if isinstance(o, Record) and o.peer != UNNAMED}
+                {
+                    item.peer
+                    for item in evidence
+                    if isinstance(item, Record) and item.peer != UNNAMED
+                }
             )
         if keys is None:
             keys = dict.fromkeys(
-                o.key for o in evidence if isinstance(o, ResultRecord | OperationRecord)
+                item.key for item in evidence if isinstance(item, ResultRecord | OperationRecord)
             )
         self.peers, self.keys = list(peers), list(keys)
 
@@ -232,10 +236,10 @@ def request_cause(
 
 def has_one_address(request: LoggedRequest) -> bool:
     """Return whether `request` has several replica lines, all with the coordinator's address."""
-    own = [reply for reply in request.replies if reply.peer == request.coordinator]
-    return len(own) >= MANY_OWN_LINES and len(own) == len(request.replies)
+    by_coordinator = [reply for reply in request.replies if reply.peer == request.coordinator]
+    return len(by_coordinator) >= MANY_OWN_LINES and len(by_coordinator) == len(request.replies)
 
 
-def nearly_all(some: Sized, cases: Sized) -> bool:
+def nearly_all(matching: Sized, cases: Sized) -> bool:
     """Return whether `matching` is not empty and at least 80% as long as `cases`."""
-    return len(some) >= max(1, NEARLY_ALL * len(cases))
+    return len(matching) >= max(1, NEARLY_ALL * len(cases))

@@ -53,7 +53,7 @@ def no_group(lost: LostCheck) -> Iterator[LossCause]:
 def short_addresses(lost: LostCheck) -> Iterator[LossCause]:
     """Detect removals logged with short addresses (`1:0`), which the official grader misses."""
     removals = lost.log.records.of(RemovedRecord)
-    short = [one for one in removals if _SHORT_ADDRESS.search(one.line.text)]
+    short = [removal for removal in removals if _SHORT_ADDRESS.search(removal.line.text)]
     if lost.is_official and nearly_all(short, removals):
         yield LossCause(
             defects.WRONG_REMOVED,
@@ -69,10 +69,10 @@ def unknown_members(lost: LostCheck) -> Iterator[LossCause]:
     records, peers = lost.log.records, lost.log.group.members
     joins = lost.part == "join"
     changes = records.of(JoinedRecord) if joins else records.of(RemovedRecord)
-    unknown = [one for one in changes if one.member not in peers]
+    unknown = [record for record in changes if record.member not in peers]
     if not unknown:
         return
-    after_failure = any(one.tick > (lost.log.group.first_failure or 0) for one in unknown)
+    after_failure = any(record.tick > (lost.log.group.first_failure or 0) for record in unknown)
     if lost.part in ("completeness", "latency") and not after_failure:
         return  # These lines came before the failure, so they are not the missing removals.
     reasons = [
@@ -80,12 +80,13 @@ def unknown_members(lost: LostCheck) -> Iterator[LossCause]:
         "a message is read in another layout or length than it was written",
         "an address is put together wrongly (the id takes four bytes, and the port two)",
     ]
-    if all(int.from_bytes(one.member.to_bytes(4), "little") in peers for one in unknown):
+    if all(int.from_bytes(record.member.to_bytes(4), "little") in peers for record in unknown):
         reasons = ["its bytes are in reverse order; the lowest byte of the id comes first"]
     yield LossCause(
         defects.UNKNOWN_MEMBERS,
-        f"{capitalize(peer_set(one.peer for one in unknown))} {'added' if joins else 'removed'} an "
-        f"address that no peer has, {quote_line(unknown[0].line)}{at_lines(unknown)}.",
+        f"{capitalize(peer_set(record.peer for record in unknown))} "
+        f"{'added' if joins else 'removed'} an address that no peer has, "
+        f"{quote_line(unknown[0].line)}{at_lines(unknown)}.",
         reasons,
         unknown,
     )
@@ -107,24 +108,24 @@ def swapped_addresses(lost: LostCheck) -> Iterator[LossCause]:
 def self_removals(lost: LostCheck) -> Iterator[LossCause]:
     """Detect peers that log their own removal."""
     group, removals = lost.log.group, lost.log.records.of(RemovedRecord)
-    own = [one for one in removals if one.member == one.peer]
-    if not own:
+    of_self = [removal for removal in removals if removal.member == removal.peer]
+    if not of_self:
         return
-    finding = f"Peer {own[0].peer} removed itself{at_lines(own)}."
-    if own == removals and own[0].tick > (group.first_failure or 0):
+    finding = f"Peer {of_self[0].peer} removed itself{at_lines(of_self)}."
+    if of_self == removals and of_self[0].tick > (group.first_failure or 0):
         reasons: list[str] = [
             OfCpp(
                 "logNodeRemove gets the same address twice; it needs the peer's, then the member's"
             ),
             wording.OTHER_ADDRESS,
         ]
-        yield LossCause(defects.WRONG_REMOVED, finding, reasons, own)
-    elif lost.part == "accuracy" and nearly_all(own, group.false_removals):
+        yield LossCause(defects.WRONG_REMOVED, finding, reasons, of_self)
+    elif lost.part == "accuracy" and nearly_all(of_self, group.false_removals):
         reasons = [
             "its own entry is neither renewed nor skipped in the search for timeouts",
             wording.OTHER_ADDRESS,
         ]
-        yield LossCause(defects.LIVE_REMOVED, finding, reasons, own)
+        yield LossCause(defects.LIVE_REMOVED, finding, reasons, of_self)
 
 
 def never_in_group(lost: LostCheck) -> Iterator[LossCause]:
@@ -133,7 +134,7 @@ def never_in_group(lost: LostCheck) -> Iterator[LossCause]:
     This suggests that the other peers never entered the group.
     """
     group = lost.log.group
-    removed = {one.member for one in group.false_removals}
+    removed = {removal.member for removal in group.false_removals}
     if set(group.removals) == {INTRODUCER} and nearly_all(removed, group.members):
         yield LossCause(
             defects.ONLY_INTRODUCER,
@@ -159,7 +160,7 @@ def only_first_members(lost: LostCheck) -> Iterator[LossCause]:
     if 2 * len(incomplete) > len(added) and all(len({j.tick for j in js}) == 1 for js in added):
         yield LossCause(
             defects.JOINS_MISSING,
-            f"{capitalize(peer_set(one.peer for one in incomplete))} added members in one tick "
+            f"{capitalize(peer_set(join.peer for join in incomplete))} added members in one tick "
             f"only{at_lines(incomplete)}.",
             [
                 "no member lists are gossiped later, or they do not arrive",
@@ -194,8 +195,8 @@ def short_timeout(lost: LostCheck) -> Iterator[LossCause]:
 def _is_heard_again(lost: LostCheck, removed: RemovedRecord) -> bool:
     """Return whether the peer later adds the member again, which shows that its updates arrive."""
     return any(
-        (one.peer, one.member) == (removed.peer, removed.member) and one.line > removed.line
-        for one in lost.log.records.of(JoinedRecord)
+        (join.peer, join.member) == (removed.peer, removed.member) and join.line > removed.line
+        for join in lost.log.records.of(JoinedRecord)
     )
 
 
@@ -231,16 +232,21 @@ def never_erased(lost: LostCheck) -> Iterator[LossCause]:
     """Detect peers that log the same removal in consecutive ticks, with no join in between."""
     records = lost.log.records
     removals = records.of(RemovedRecord)
-    gone = {(one.peer, one.member, one.tick) for one in removals}
+    gone = {(removal.peer, removal.member, removal.tick) for removal in removals}
     gone -= {(j.peer, j.member, j.tick - ago) for j in records.of(JoinedRecord) for ago in (0, 1)}
-    again = [one for one in removals if (one.peer, one.member, one.tick - 1) in gone]
+    again = [
+        removal for removal in removals if (removal.peer, removal.member, removal.tick - 1) in gone
+    ]
     group = lost.log.group
-    stuck = {(one.peer, one.member) for one in again if one.member in group.failed}
+    stuck = {(removal.peer, removal.member) for removal in again if removal.member in group.failed}
     if not stuck or 2 * len(stuck) < len(group.survivors):
         return
     false = group.false_removals
     if counts_repetitions(lost) or (false and false[0].tick > again[0].tick):
-        again = [one for one in again if not group.is_alive(one.member, one.tick)] or again
+        of_failed = [
+            removal for removal in again if not group.is_alive(removal.member, removal.tick)
+        ]
+        again = of_failed or again
         yield LossCause(
             defects.REMOVED_AGAIN,
             f"Peer {again[0].peer} logs the removal of peer {again[0].member} again in the next "

@@ -138,7 +138,7 @@ def peers_without_members(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def _times_joined(lost: LostCheck, peer: int) -> list[JoinedRecord]:
-    return [one for one in lost.log.records.of(JoinedRecord) if one.peer == one.member == peer]
+    return [join for join in lost.log.records.of(JoinedRecord) if join.peer == join.member == peer]
 
 
 def missing_pairs(lost: LostCheck) -> Iterator[LossCause]:
@@ -355,8 +355,10 @@ def early_removals(lost: LostCheck) -> Iterator[LossCause]:
 
 def _repeated(lost: LostCheck, removals: list[RemovedRecord]) -> bool:
     """Return whether any of these removals is logged more than once by the same peer."""
-    times = Counter((one.peer, one.member) for one in lost.log.records.of(RemovedRecord))
-    return any(times[one.peer, one.member] > 1 for one in removals)
+    times = Counter(
+        (removal.peer, removal.member) for removal in lost.log.records.of(RemovedRecord)
+    )
+    return any(times[removal.peer, removal.member] > 1 for removal in removals)
 
 
 def false_removals(lost: LostCheck) -> Iterator[LossCause]:
@@ -393,8 +395,8 @@ def _is_listed_twice(lost: LostCheck, removed: RemovedRecord) -> bool:
 
     The result is false if repeated joins are common in the log, as they prove nothing then.
     """
-    joins = (one for one in lost.log.records.of(JoinedRecord) if one.line < removed.line)
-    times = Counter((one.peer, one.member) for one in joins)
+    joins = (join for join in lost.log.records.of(JoinedRecord) if join.line < removed.line)
+    times = Counter((join.peer, join.member) for join in joins)
     return times[removed.peer, removed.member] > 1 and 2 * times.total() < 3 * len(times)
 
 
@@ -406,7 +408,9 @@ def _pattern(lost: LostCheck, pairs: set[tuple[int, int]]) -> tuple[str, Sequenc
     group = lost.log.group
     observers, victims = ({pair[side] for pair in pairs} for side in (0, 1))
     unnoticed = all(group.failed.keys() - group.removals[peer].keys() for peer in observers)
-    if unnoticed and all(one.tick > (group.first_failure or 0) for one in group.false_removals):
+    if unnoticed and all(
+        removal.tick > (group.first_failure or 0) for removal in group.false_removals
+    ):
         reasons = wording.OTHER_ADDRESS, *_WHY_REMOVED
         return " Each peer that does so misses a failed one.", reasons
     many = len(pairs) >= max(2, (group.peers - 1) // 2)
@@ -414,7 +418,7 @@ def _pattern(lost: LostCheck, pairs: set[tuple[int, int]]) -> tuple[str, Sequenc
         return f" Peer {min(observers)} did all of them, as if no gossip reached it.", _WHY_REMOVED
     if many and len(victims) == 1:
         return f" All are removals of peer {min(victims)}, as if no peer heard it.", _WHY_REMOVED
-    if not any(one.member in group.failed for one in lost.log.records.of(RemovedRecord)):
+    if not any(removal.member in group.failed for removal in lost.log.records.of(RemovedRecord)):
         return " No failed peer is ever removed.", (wording.OTHER_ADDRESS, *_WHY_REMOVED)
     is_general = len(pairs) > 2 * (group.peers - 1)
     return " Most peers remove each other." if is_general else "", _WHY_REMOVED
@@ -433,7 +437,7 @@ def removed_twice(lost: LostCheck) -> Iterator[LossCause]:
     group = lost.log.group
     # Removing a live peer twice is a different defect.
     seen = {
-        pair: [one for one in records if not group.is_alive(one.member, one.tick)]
+        pair: [removal for removal in records if not group.is_alive(removal.member, removal.tick)]
         for pair, records in seen.items()
     }
     twice = [records for records in seen.values() if len({r.tick for r in records}) > 1]
@@ -524,13 +528,15 @@ def unnoticed(lost: LostCheck) -> Iterator[LossCause]:
     if not removals:
         return
     # With one failure, a single removal is enough for accuracy.
-    if lost.check.id == "single.accuracy" and any(one.member in group.failed for one in removals):
+    if lost.check.id == "single.accuracy" and any(
+        removal.member in group.failed for removal in removals
+    ):
         return
     found = (
         (failure, [p for p in group.survivors if failure.peer not in group.removals.get(p, {})])
         for failure in group.failed.values()
     )
-    for failure, missing in islice((one for one in found if one[1]), MAX_UNNOTICED):
+    for failure, missing in islice((pair for pair in found if pair[1]), MAX_UNNOTICED):
         yield _unnoticed(lost, failure, missing)
 
 
@@ -554,7 +560,9 @@ def _unnoticed(lost: LostCheck, failure: FailedRecord, missing: list[int]) -> Lo
         likely.insert(0, _NEVER_LISTED)
     elif not any(peer in removals for peer in missing):
         text += f". {verb(len(missing), 'It', 'They')} logged no removal in the whole run"
-    elif not done and any(member in group.failed for one in removals.values() for member in one):
+    elif not done and any(
+        member in group.failed for table in removals.values() for member in table
+    ):
         text += ". Other failed peers were removed"
     if done:
         likely.append("only the peers that watch a member remove it, and the news is not passed on")

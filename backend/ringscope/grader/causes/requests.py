@@ -75,9 +75,9 @@ def finished(lost: LostCheck) -> list[tuple[LoggedRequest, str]]:
     Each request is paired with its description for messages.
     """
     return [
-        (one, name)
-        for one, name in lost.requests
-        if _costs_points(lost, one) and not _is_cut_off(lost, one)
+        (request, name)
+        for request, name in lost.requests
+        if _costs_points(lost, request) and not _is_cut_off(lost, request)
     ]
 
 
@@ -87,9 +87,9 @@ def unfinished(lost: LostCheck) -> list[tuple[LoggedRequest, str]]:
     Each request is paired with its description for messages.
     """
     return [
-        (one, name)
-        for one, name in lost.requests
-        if _is_cut_off(lost, one) and _costs_points(lost, one)
+        (request, name)
+        for request, name in lost.requests
+        if _is_cut_off(lost, request) and _costs_points(lost, request)
     ]
 
 
@@ -97,7 +97,7 @@ def _is_cut_off(lost: LostCheck, request: LoggedRequest) -> bool:
     due = request.tick + (ANSWER_LIMIT if lost.must_fail(request) else ANSWER_DUE)
     if request.results or not lost.log.stopped_before(due):
         return False
-    return not any(one and one.tick > request.tick for one in lost.log.steps.values())
+    return not any(step and step.tick > request.tick for step in lost.log.steps.values())
 
 
 def _costs_points(lost: LostCheck, request: LoggedRequest) -> bool:
@@ -125,14 +125,18 @@ def copies_as_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Ite
     answers = request.replies[: lost.log.copies]
     if not answers or not lost.may_have_surplus(request):
         return
-    answers = [one for one in answers if one.tick <= answers[0].tick + 1]
+    answers = [reply for reply in answers if reply.tick <= answers[0].tick + 1]
     same_key = lost.log.requests.for_key(request.operation.kind, request.key)[-len(STEPS) :]
-    known = {one.transaction for one in answers}
-    known |= {line.transaction for one in same_key for line in one.replies[:1]}
-    later = [one for one in request.lines()[1:] if isinstance(one, ResultRecord)]
-    later = [one for one in later if one.tick > answers[0].tick and one.transaction not in known]
-    counted = [one for one in later if lost.is_counted(request, one)]
-    if counted and any(one.role == "server" for one in later):
+    known = {reply.transaction for reply in answers}
+    known |= {line.transaction for other in same_key for line in other.replies[:1]}
+    later = [record for record in request.lines()[1:] if isinstance(record, ResultRecord)]
+    later = [
+        record
+        for record in later
+        if record.tick > answers[0].tick and record.transaction not in known
+    ]
+    counted = [record for record in later if lost.is_counted(request, record)]
+    if counted and any(record.role == "server" for record in later):
         first = counted[0]
         yield logged_copies(
             lost.log,
@@ -148,8 +152,10 @@ def repeated_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
     if not lost.may_have_surplus(request):
         return
     replies = [] if has_one_address(request) else request.replies
-    own = [result for result in request.results if result.peer == request.coordinator]
-    for results, role in (replies, "replica"), (own, "coordinator"):
+    coordinator_results = [
+        result for result in request.results if result.peer == request.coordinator
+    ]
+    for results, role in (replies, "replica"), (coordinator_results, "coordinator"):
         # With another transaction number, a line may be the late answer to an earlier request.
         times = Counter((r.peer, r.transaction) for r in results if lost.is_counted(request, r))
         lines = [result for result in results if times[result.peer, result.transaction] > 1]
@@ -173,7 +179,7 @@ def repeated_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
 
 def slow_replica(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Detect a replica that answers so late that its line is counted for a later test step."""
-    steps = [one for one in lost.log.steps.values() if one and one.replies]
+    steps = [step for step in lost.log.steps.values() if step and step.replies]
     if request not in steps:
         return
     for earlier, later in combinations(steps, 2):
@@ -265,16 +271,16 @@ def wrong_result_of_other_key(
         return
     if _lacks_quorum(lost, request) != must_fail:
         return  # The replicas are at fault, not the coordinator.
-    own = request.coordinator, "coordinator", request.operation.kind
+    expected = request.coordinator, "coordinator", request.operation.kind
     end = _window_end(lost, request) or request.tick + ANSWER_LIMIT
     results = [
-        one
-        for one in log.requests.unmatched
-        if (one.peer, one.role, one.kind) == own
-        and (one.transaction in request.transactions or not request.transactions)
-        and request.tick <= one.tick < end
+        result
+        for result in log.requests.unmatched
+        if (result.peer, result.role, result.kind) == expected
+        and (result.transaction in request.transactions or not request.transactions)
+        and request.tick <= result.tick < end
     ]
-    if not results or any(one.ok != must_fail for one in results):
+    if not results or any(result.ok != must_fail for result in results):
         return
     first = results[0]
     if must_fail:
@@ -297,15 +303,16 @@ def no_timeout(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
     if not lost.must_fail(request):
         return
     end = _window_end(lost, request)
-    if end is None or any(one.tick < end or not lost.is_official for one in request.results):
+    if end is None or any(result.tick < end or not lost.is_official for result in request.results):
         return
     late = [
-        one
-        for one in lost.log.records.of(ResultRecord)
-        if (one.peer, one.role, one.key) == (request.coordinator, "coordinator", request.key)
-        and one.tick >= end
-        and not one.ok
-        and (one.transaction in request.transactions or not request.transactions)
+        result
+        for result in lost.log.records.of(ResultRecord)
+        if (result.peer, result.role, result.key)
+        == (request.coordinator, "coordinator", request.key)
+        and result.tick >= end
+        and not result.ok
+        and (result.transaction in request.transactions or not request.transactions)
     ][:1]
     log, coordinator = lost.log, request.coordinator
     finding = (
@@ -319,9 +326,11 @@ def no_timeout(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
     ]
     defect = defects.NO_FAIL
     others = [
-        one
-        for one in log.requests.unmatched
-        if one.transaction in request.transactions and not one.ok and one.tick > request.tick
+        result
+        for result in log.requests.unmatched
+        if result.transaction in request.transactions
+        and not result.ok
+        and result.tick > request.tick
     ]
     if late:
         finding = (
@@ -355,9 +364,11 @@ def different_rings(lost: LostCheck, request: LoggedRequest, name: str) -> Itera
         return
     # Only the rings of these peers decide where the key is stored and where it is looked up.
     involved = {request.coordinator, *request.accepted, *lost.log.requests.creators(request.key)}
-    involved |= {one.coordinator for one in lost.log.requests.for_key("create", request.key)}
+    involved |= {create.coordinator for create in lost.log.requests.for_key("create", request.key)}
     removals = lost.log.group.false_removals[: MAX_EVIDENCE**2]
-    false = [one for one in removals if one.tick <= request.tick and one.peer in involved]
+    false = [
+        record for record in removals if record.tick <= request.tick and record.peer in involved
+    ]
     if false:
         first = false[0]
         other = _why_missing(lost, request)[1] if request.refused else _WHY_SILENT
@@ -381,7 +392,7 @@ def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
         return
     if not _lacks_replicas(lost, request):
         return
-    failures = [one for one in log.group.failed.values() if one.tick < repaired.tick]
+    failures = [crash for crash in log.group.failed.values() if crash.tick < repaired.tick]
     removed = log.group.removals.get(coordinator, {})
     kept = [f for f in failures if f.peer not in removed or removed[f.peer].tick > request.tick]
     answering = repaired.accepted | repaired.refused
@@ -389,22 +400,22 @@ def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
     telling: Sequence[Record] = [request.operation]
     if kept:
         finding = (
-            f"had not logged the removal of {peer_set(one.peer for one in kept)}, which failed at "
-            f"tick {kept[0].tick}{at_lines(kept)}"
+            f"had not logged the removal of {peer_set(crash.peer for crash in kept)}, which "
+            f"failed at tick {kept[0].tick}{at_lines(kept)}"
         )
         reasons = ["the membership protocol does not remove a failed peer within 50 ticks"]
-        if not all(one.peer in removed for one in kept):
+        if not all(crash.peer in removed for crash in kept):
             reasons.append(OfCpp(f"it does, without logNodeRemove, and {stays}"))
     elif back := _added_again(lost, request):
         finding = f"had added the failed peer {back[0].member} again{at_lines(back)}"
         reasons, telling = ["the membership protocol brings removed peers back into the ring"], back
     elif failures and answering <= log.requests.creators(repaired.key):
         finding = (
-            f"had removed the failed {peer_set(one.peer for one in failures)}, but no other peer "
-            "answers in their place"
+            f"had removed the failed {peer_set(crash.peer for crash in failures)}, but no other "
+            "peer answers in their place"
         )
         reasons = [stays, OfCpp("MP1Node logs a removal, but keeps the entry in memberList")]
-        if not any(one.refused for one in log.requests.of(request.operation.kind)):
+        if not any(other.refused for other in log.requests.of(request.operation.kind)):
             reasons.append("the new replicas lack the key, and log nothing then")
     else:
         return
@@ -423,14 +434,14 @@ def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
 def _added_again(lost: LostCheck, request: LoggedRequest) -> list[JoinedRecord]:
     """Return the coordinator's joins of failed peers that it had not removed by the request."""
     last = {
-        one.member: one
-        for one in lost.log.records
-        if isinstance(one, JoinedRecord | RemovedRecord)
-        and one.peer == request.coordinator
-        and one.tick <= request.tick
+        record.member: record
+        for record in lost.log.records
+        if isinstance(record, JoinedRecord | RemovedRecord)
+        and record.peer == request.coordinator
+        and record.tick <= request.tick
     }
-    joins = [one for one in last.values() if isinstance(one, JoinedRecord)]
-    return [one for one in joins if not lost.log.group.is_alive(one.member, one.tick)]
+    joins = [record for record in last.values() if isinstance(record, JoinedRecord)]
+    return [join for join in joins if not lost.log.group.is_alive(join.member, join.tick)]
 
 
 def unanswered(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
@@ -548,7 +559,7 @@ def _explain_value(
     creates = lost.log.requests.for_key("create", request.key)
     if value.startswith((f"{written}:", f"{written}|", f"{written}~")):
         return "", ["remove what your store adds to a value (timestamp, role) before you log it"]
-    if value in {one.operation.value for one in creates}:
+    if value in {create.operation.value for create in creates}:
         return " That is the value from before the update.", ["the stored value is logged"]
     if wrong.role == "coordinator":
         reasons = [
@@ -575,7 +586,7 @@ def _explain_value(
         return " Only new replicas have that value.", copied
     if request.tick > (lost.log.group.first_failure or request.tick):
         reasons.append("stabilisation overwrites it")
-    if all(reply.value == written for one in creates for reply in one.replies):
+    if all(reply.value == written for create in creates for reply in create.replies):
         return " Their creates had the right value.", reasons
     return "", [garbled, *reasons]
 
@@ -605,17 +616,17 @@ def earlier_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterat
     end = _window_end(lost, request) or lost.log.conditions.ticks
     earlier = lost.log.requests.for_key(request.operation.kind, request.key)
     late = [
-        (one, result)
-        for one in earlier
-        for result in one.results
-        if one.tick < request.tick <= result.tick < end and lost.is_counted(request, result)
+        (other, result)
+        for other in earlier
+        for result in other.results
+        if other.tick < request.tick <= result.tick < end and lost.is_counted(request, result)
     ]
     if late and not _lacks_replicas(lost, request):
-        one, result = late[0]
-        again = len(one.results) > 1
+        other, result = late[0]
+        again = len(other.results) > 1
         yield LossCause(
             defects.REPEATED_RESULTS if again else defects.LATE_RESULTS,
-            f"A result of the request of tick {one.tick} came at tick {result.tick}"
+            f"A result of the request of tick {other.tick} came at tick {result.tick}"
             f"{at_lines([result])}, so the grader counts it for {name}.",
             _REPEATED["coordinator"] if again else _WHY_LATE,
             [result, *request.lines()],
@@ -699,8 +710,8 @@ def _why_missing(lost: LostCheck, request: LoggedRequest) -> tuple[str, list[str
         return "", [f"{lost.names.keep} reports a fail", "the create arrives twice"]
     if not creators:
         return " No peer had stored it.", ["its create failed; correct the creates first"]
-    if (lost_it := creators & request.refused) and len(creators) > 1:
-        return f" {capitalize(peer_set(lost_it))} had stored it, so it was lost again.", [
+    if (former_holders := creators & request.refused) and len(creators) > 1:
+        return f" {capitalize(peer_set(former_holders))} had stored it, so it was lost again.", [
             "stabilisation erases a key and does not put it back",
             "an earlier request, or a copy of this one, has erased it",
             "a replica refuses a key that it has, such as under another replica type",
@@ -741,7 +752,7 @@ def success_too_soon(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
 
 def wrong_failure(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Detect that the coordinator logs a fail although a quorum of replicas succeeded."""
-    fails = [one for one in request.failures if one.peer == request.coordinator]
+    fails = [result for result in request.failures if result.peer == request.coordinator]
     if not fails or _lacks_quorum(lost, request):
         return
     first = fails[0]
@@ -785,8 +796,8 @@ def _needs_all(lost: LostCheck, request: LoggedRequest) -> bool:
     That is assumed if all replicas succeeded in every successful step, but not in `request`.
     """
     log = lost.log
-    steps = [one for one in log.steps.values() if one and one.successes]
-    fewest = min((sum(reply.ok for reply in one.replies) for one in steps), default=0)
+    steps = [step for step in log.steps.values() if step and step.successes]
+    fewest = min((sum(reply.ok for reply in step.replies) for step in steps), default=0)
     return sum(reply.ok for reply in request.replies) < log.copies <= fewest
 
 

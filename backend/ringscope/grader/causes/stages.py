@@ -101,10 +101,14 @@ class RequestStage(Stage[RequestDetector]):
         detectors = self._asked(lost, of_any_part=lost.is_official)
         left = self.requests(lost) if detectors else []
         for detector in detectors:
-            found = [(one, cause) for one, name in left for cause in detector(lost, one, name)]
+            found = [
+                (request, cause)
+                for request, name in left
+                for cause in detector(lost, request, name)
+            ]
             if found:
-                explained = {id(one) for one, _ in found}
-                left = [(one, name) for one, name in left if id(one) not in explained]
+                explained = {id(request) for request, _ in found}
+                left = [(request, name) for request, name in left if id(request) not in explained]
                 yield Found(id_of(detector), _merge([cause for _, cause in found]))
 
 
@@ -112,8 +116,8 @@ def _merge(causes: Sequence[LossCause]) -> LossCause:
     first, *others = causes
     finding = first.finding
     if others:
-        what = "operation" if len(others) == 1 else "operations"
-        finding += f" The same goes for {len(others)} more {what}."
+        noun = "operation" if len(others) == 1 else "operations"
+        finding += f" The same goes for {len(others)} more {noun}."
     return LossCause(
         first.defect,
         finding,

@@ -46,14 +46,16 @@ _NO_MEMBERSHIP = (
 def _tested(log: CourseLog) -> list[LoggedRequest]:
     """Return the requests of the tested kind that the program had time to answer."""
     requests = log.requests.of(log.operation_kind or "create")
-    return [one for one in requests if not log.stopped_before(one.tick + 2)]
+    return [request for request in requests if not log.stopped_before(request.tick + 2)]
 
 
 def _undisturbed(log: CourseLog) -> list[LoggedRequest]:
     """Return the tested requests for valid keys that precede every failure and false removal."""
     changes = [*log.group.failures, *log.group.false_removals]
     end = min((change.tick for change in changes), default=log.conditions.ticks)
-    return [one for one in _tested(log) if one.tick < end and one.key != INVALID_KEY]
+    return [
+        request for request in _tested(log) if request.tick < end and request.key != INVALID_KEY
+    ]
 
 
 # --- What is logged -------------------------------------------------------------------------------
@@ -65,7 +67,7 @@ def no_answers(lost: LostCheck) -> Iterator[LossCause]:
     requests = log.requests.all
     if not requests or log.stopped_before(requests[0].tick + 2):
         return
-    if any(one.ok or one.role == "server" for one in log.records.of(ResultRecord)):
+    if any(result.ok or result.role == "server" for result in log.records.of(ResultRecord)):
         return
     finding = "No replica answered any operation."
     reasons = [
@@ -83,19 +85,21 @@ def no_answers(lost: LostCheck) -> Iterator[LossCause]:
 
 def _has_members(log: CourseLog, tick: int) -> bool:
     """Return whether any peer had logged the join of another peer by `tick`."""
-    return any(one.peer != one.member and one.tick <= tick for one in log.records.of(JoinedRecord))
+    return any(
+        join.peer != join.member and join.tick <= tick for join in log.records.of(JoinedRecord)
+    )
 
 
 def why_no_ring(log: CourseLog, tick: int) -> list[str]:
     """Return the possible reasons why a peer's ring had fewer than three members at `tick`."""
     reasons = [_RING_EMPTY]
-    if any(one.accepted for one in log.requests.all):
+    if any(request.accepted for request in log.requests.all):
         reasons = [OfCpp("updateRing empties the ring")]
     if not _has_members(log, tick):
         return [*_NO_MEMBERSHIP, *reasons]
-    if any(one.tick <= tick for one in log.group.false_removals):
+    if any(removal.tick <= tick for removal in log.group.false_removals):
         return ["the membership protocol removes live peers", *reasons]
-    if any(len(log.group.joins.get(one, ())) < log.copies for one in log.group.members):
+    if any(len(log.group.joins.get(peer, ())) < log.copies for peer in log.group.members):
         return ["the member lists do not fill", *reasons]
     return [*reasons, OfCpp("MP1Node keeps its members elsewhere than in memberNode->memberList")]
 
@@ -104,19 +108,22 @@ def other_kind(lost: LostCheck) -> Iterator[LossCause]:
     """Detect results logged as the wrong kind of operation, such as a read as an update."""
     log = lost.log
     lacking = {
-        (one.key, role, one.tick + delay)
-        for one, _ in lost.requests
-        for role, lines, delay in (("server", one.replies, 1), ("coordinator", one.results, 2))
+        (request.key, role, request.tick + delay)
+        for request, _ in lost.requests
+        for role, lines, delay in (
+            ("server", request.replies, 1),
+            ("coordinator", request.results, 2),
+        )
         if not lines
     }
     results = log.records.of(ResultRecord)
-    used = {(one.role, one.ok) for one in results if one.kind == log.test}
+    used = {(result.role, result.ok) for result in results if result.kind == log.test}
     # A coordinator that copies the kind from a reply also copies the reply's empty key. So its
     # lines are matched by transaction number instead.
     unanswered = {
-        (one.coordinator, one.replies[0].tick + 1, one.replies[0].transaction)
-        for one, _ in lost.requests
-        if one.replies and not one.results
+        (request.coordinator, request.replies[0].tick + 1, request.replies[0].transaction)
+        for request, _ in lost.requests
+        if request.replies and not request.results
     }
     wrong = [
         r
@@ -146,23 +153,29 @@ def keyless_fail(lost: LostCheck) -> Iterator[LossCause]:
     The wrong outcome is reported, because it matters more than the wrong key.
     """
     fails = {
-        (one.peer, one.tick, one.transaction): one
-        for one in lost.log.requests.unmatched
-        if (one.kind, one.role, one.ok) == ("read", "coordinator", False)
+        (result.peer, result.tick, result.transaction): result
+        for result in lost.log.requests.unmatched
+        if (result.kind, result.role, result.ok) == ("read", "coordinator", False)
     }
-    for one, name in lost.requests:
-        if len(one.accepted) < lost.log.conditions.quorum("read") or one.refused or one.results:
+    for request, name in lost.requests:
+        if (
+            len(request.accepted) < lost.log.conditions.quorum("read")
+            or request.refused
+            or request.results
+        ):
             continue
-        if fail := fails.get((one.coordinator, one.tick + 2, one.replies[0].transaction)):
+        if fail := fails.get(
+            (request.coordinator, request.tick + 2, request.replies[0].transaction)
+        ):
             yield LossCause(
                 defects.QUORUM_IGNORED,
                 f"The coordinator logged a fail for {name}{at_lines([fail])} although "
-                f"{peer_set(one.accepted)} logged success.",
+                f"{peer_set(request.accepted)} logged success.",
                 OfCpp(
                     "their replies are sent or counted as negative; a READREPLY has only a value, "
                     "neither the flag success nor the key"
                 ),
-                [*one.replies, fail],
+                [*request.replies, fail],
                 telling=[fail],
             )
             return
@@ -171,16 +184,24 @@ def keyless_fail(lost: LostCheck) -> Iterator[LossCause]:
 def other_key(lost: LostCheck) -> Iterator[LossCause]:
     """Detect results that are logged with a key that no client used."""
     log = lost.log
-    keys = {one.key for one in log.requests.all}
-    wrong = [one for one in log.requests.unmatched if one.kind == log.test and one.key not in keys]
+    keys = {request.key for request in log.requests.all}
+    wrong = [
+        result
+        for result in log.requests.unmatched
+        if result.kind == log.test and result.key not in keys
+    ]
     # Such a line can have cost points only if it replaces a line that one of these requests lacks.
-    lacking = [one for one, _ in lost.requests if not one.replies or not one.results]
-    wrong = [r for r in wrong if any(_stands_in(lost, r, one) for one in lacking[:MAX_EVIDENCE])]
+    lacking = [
+        request for request, _ in lost.requests if not request.replies or not request.results
+    ]
+    wrong = [
+        r for r in wrong if any(_stands_in(lost, r, request) for request in lacking[:MAX_EVIDENCE])
+    ]
     if wrong:
         yield LossCause(
             defects.WRONG_KEY,
             f"The key in {quote_line(wrong[0].line)}{at_lines(wrong)} is no operation's.",
-            _why_other_key(wrong[0], [one.key for one in lacking[:MAX_EVIDENCE]]),
+            _why_other_key(wrong[0], [request.key for request in lacking[:MAX_EVIDENCE]]),
             wrong,
         )
 
@@ -223,7 +244,9 @@ def logged_copies(log: CourseLog, finding: str, lines: Sequence[ResultRecord]) -
     Usually, stabilisation has logged its copies as if they were client operations.
     """
     reasons = ["stabilisation sends ordinary requests, which must not be logged like a client's"]
-    removals = [one for one in log.records.of(RemovedRecord) if one.tick <= lines[0].tick]
+    removals = [
+        removal for removal in log.records.of(RemovedRecord) if removal.tick <= lines[0].tick
+    ]
     if not removals or lines[0].tick - removals[-1].tick > ANSWER_DUE:
         reasons.append("the coordinator sends or logs a finished request again")
     elif (removed := removals[-1]) in log.group.false_removals:
@@ -241,22 +264,29 @@ def _in_wrong_role(log: CourseLog) -> list[ResultRecord]:
     by its address, and by coming in a later tick than the request's first line.
     """
     wrong = []
-    for kind in dict.fromkeys(one.operation.kind for one in log.requests.all):
+    for kind in dict.fromkeys(request.operation.kind for request in log.requests.all):
         requests = log.requests.of(kind)
-        if any(one.replies for one in requests) and any(one.results for one in requests):
+        if any(request.replies for request in requests) and any(
+            request.results for request in requests
+        ):
             # A coordinator that is a replica may log both of its lines as the coordinator.
-            own = [(one, r) for one in requests for r in one.results[:1] if _is_own_reply(one, r)]
-            if any(len(one.results) > 1 for one, _ in own):
-                wrong += [result for _, result in own]
+            own_replies = [
+                (request, r)
+                for request in requests
+                for r in request.results[:1]
+                if _is_own_reply(request, r)
+            ]
+            if any(len(request.results) > 1 for request, _ in own_replies):
+                wrong += [result for _, result in own_replies]
             continue
-        for one in requests:
-            lines = one.replies or one.results
-            last = [r for r in lines if r.peer == one.coordinator and r.tick > lines[0].tick]
-            if one.replies:
+        for request in requests:
+            lines = request.replies or request.results
+            last = [r for r in lines if r.peer == request.coordinator and r.tick > lines[0].tick]
+            if request.replies:
                 wrong += last
-            elif any(line.peer != one.coordinator for line in lines):
+            elif any(line.peer != request.coordinator for line in lines):
                 first = [r for r in lines if r.tick == lines[0].tick]
-                wrong += first + [r for r in lines[len(first) :] if r.peer != one.coordinator]
+                wrong += first + [r for r in lines[len(first) :] if r.peer != request.coordinator]
     return wrong
 
 
@@ -280,8 +310,8 @@ def with_right_roles(log: CourseLog) -> CourseLog:
         return log
     other = {"server": "coordinator", "coordinator": "server"}
     results = [
-        msgspec.structs.replace(one, role=other[one.role]) if one in wrong else one
-        for one in log.records.of(ResultRecord)
+        msgspec.structs.replace(result, role=other[result.role]) if result in wrong else result
+        for result in log.records.of(ResultRecord)
     ]
     meant = CourseLog(log.test, log.lines, log.conditions, len(log.printed))
     meant.records = log.records
@@ -306,14 +336,14 @@ def wrong_role(lost: LostCheck) -> Iterator[LossCause]:
 def silent_replicas(lost: LostCheck) -> Iterator[LossCause]:
     """Detect that replicas log no operations of the tested kind, or only those that fail."""
     requests, test = _tested(lost.log), lost.log.test
-    valid = [one for one in requests if one.key != INVALID_KEY]
-    if not requests or any(one.accepted for one in requests):
+    valid = [request for request in requests if request.key != INVALID_KEY]
+    if not requests or any(request.accepted for request in requests):
         return
-    succeeded = [one for one in valid if one.successes and not one.replies]
-    if succeeded and not any(lost.replies_needed(one) for one, _ in lost.requests):
+    succeeded = [request for request in valid if request.successes and not request.replies]
+    if succeeded and not any(lost.replies_needed(request) for request, _ in lost.requests):
         return
     defect, name = defects.not_logged(test), test.title()
-    if not any(one.replies for one in requests):
+    if not any(request.replies for request in requests):
         reasons = [
             f"{lost.names.client(test)} does not send it",
             f"{lost.names.serve} does not handle and log it",
@@ -327,7 +357,7 @@ def silent_replicas(lost: LostCheck) -> Iterator[LossCause]:
                 "the coordinator logs success without asking them",
             ]
         yield request_cause(requests[0], defect, f"No replica ever logged any {test}.", reasons)
-    elif succeeded and any(one in valid for one, _ in lost.requests):
+    elif succeeded and any(request in valid for request, _ in lost.requests):
         yield request_cause(
             succeeded[0],
             defect,
@@ -342,7 +372,9 @@ def silent_replicas(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def _only_coordinators_answer(log: CourseLog) -> bool:
-    return all(reply.peer == one.coordinator for one in _tested(log) for reply in one.replies)
+    return all(
+        reply.peer == request.coordinator for request in _tested(log) for reply in request.replies
+    )
 
 
 def asks_itself(lost: LostCheck) -> Iterator[LossCause]:
@@ -355,9 +387,9 @@ def asks_itself(lost: LostCheck) -> Iterator[LossCause]:
         return
     asked = _undisturbed(log)
     # Each coordinator has had the key by chance, so include the later requests.
-    if all(one.coordinator in log.requests.creators(one.key) for one in asked):
+    if all(request.coordinator in log.requests.creators(request.key) for request in asked):
         asked += [o for o in _tested(log) if len(o.replies) >= log.copies and o.key != INVALID_KEY]
-    if unknown := [one for one in asked if one.refused and not one.accepted]:
+    if unknown := [request for request in asked if request.refused and not request.accepted]:
         first = unknown[0]
         yield request_cause(
             first,
@@ -374,7 +406,7 @@ def asks_itself(lost: LostCheck) -> Iterator[LossCause]:
 
 def asks_one_replica(lost: LostCheck) -> Iterator[LossCause]:
     """Detect that all messages of a request go to the same replica."""
-    requests = [one for one in _tested(lost.log) if one.replies]
+    requests = [request for request in _tested(lost.log) if request.replies]
     same = [o for o in requests if len(o.replies) > 1 and len(o.accepted | o.refused) == 1]
     if nearly_all(same, requests) and not _only_coordinators_answer(lost.log):
         replies = same[0].replies
@@ -395,11 +427,15 @@ def asks_replica_twice(lost: LostCheck) -> Iterator[LossCause]:
     """Detect creates that have the right number of replies, but two of them from the same peer."""
     log = lost.log
     doubled = {
-        one.key: one
-        for one in log.requests.of("create")
-        if len(one.replies) == log.copies == len(one.accepted | one.refused) + 1
+        create.key: create
+        for create in log.requests.of("create")
+        if len(create.replies) == log.copies == len(create.accepted | create.refused) + 1
     }
-    affected = [one for one, _ in lost.requests if len(one.accepted | one.refused) < log.copies]
+    affected = [
+        request
+        for request, _ in lost.requests
+        if len(request.accepted | request.refused) < log.copies
+    ]
     if doubled and (same := [o for o in affected if o.key in doubled or o.key == INVALID_KEY]):
         create = doubled.get(same[0].key) or next(iter(doubled.values()))
         yield LossCause(
@@ -420,13 +456,15 @@ def asks_too_few(lost: LostCheck) -> Iterator[LossCause]:
     """Detect requests that get too few replies although all peers are alive."""
     log = lost.log
     requests = _undisturbed(log)
-    short = [one for one in requests if 0 < len(one.replies) < log.copies]
-    is_short = any(len(one.replies) < lost.replies_needed(one) for one, _ in lost.requests)
+    short = [request for request in requests if 0 < len(request.replies) < log.copies]
+    is_short = any(
+        len(request.replies) < lost.replies_needed(request) for request, _ in lost.requests
+    )
     if not short or not is_short or not log.conditions.is_lossless:
         return
     if _is_never_a_replica(log) and any(len(o.replies) == log.copies for o in log.requests.all):
         reasons = ["a coordinator that is one of the replicas must also answer and log as a server"]
-    elif short == requests and all(len(one.replies) < log.copies for one in _tested(log)):
+    elif short == requests and all(len(request.replies) < log.copies for request in _tested(log)):
         reasons = [
             f"the request must go to all peers that {lost.names.replicas} returns",
             "one kind of replica (primary, secondary, tertiary) does not log",
@@ -445,31 +483,35 @@ def asks_too_few(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def _is_never_a_replica(log: CourseLog) -> bool:
-    creates = [one for one in log.requests.of("create") if one.accepted]
+    creates = [create for create in log.requests.of("create") if create.accepted]
     enough = len(creates) * log.copies >= NO_CHANCE * log.group.peers
-    first_replies = ((one, reply) for one in creates for reply in one.replies[: log.copies])
-    return enough and not any(reply.peer == one.coordinator for one, reply in first_replies)
+    first_replies = (
+        (create, reply) for create in creates for reply in create.replies[: log.copies]
+    )
+    return enough and not any(reply.peer == create.coordinator for create, reply in first_replies)
 
 
 def mixed_up_keys(lost: LostCheck) -> Iterator[LossCause]:
     """Detect a reply that has the transaction number of one request but the key of another."""
     log = lost.log
     requests = _undisturbed(log)
-    affected = {one for one, _ in lost.requests}
+    affected = {request for request, _ in lost.requests}
     short = {
-        (one.tick, one.replies[0].transaction): one
-        for one in requests
-        if 0 < len(one.replies) < log.copies and len(one.transactions) == 1 and one in affected
+        (request.tick, request.replies[0].transaction): request
+        for request in requests
+        if 0 < len(request.replies) < log.copies
+        and len(request.transactions) == 1
+        and request in affected
     }
-    for one in requests:
-        if len(one.replies) <= log.copies or len(one.transactions) == 1:
+    for request in requests:
+        if len(request.replies) <= log.copies or len(request.transactions) == 1:
             continue
-        for reply in one.replies:
-            if other := short.get((one.tick, reply.transaction)):
+        for reply in request.replies:
+            if other := short.get((request.tick, reply.transaction)):
                 yield LossCause(
                     defects.WRONG_KEY,
                     f"TransID {reply.transaction} is that of the {log.test} of {other.key}, but "
-                    f"peer {reply.peer} logged it with the key {one.key}{at_lines([reply])}.",
+                    f"peer {reply.peer} logged it with the key {request.key}{at_lines([reply])}.",
                     [wording.RAW_MESSAGE, "messages share a buffer or a variable for the key"],
                     [reply, *other.lines()],
                 )
@@ -481,11 +523,13 @@ def asks_other_peers(lost: LostCheck) -> Iterator[LossCause]:
     log = lost.log
     creators = log.requests.creators
     astray = [
-        one
-        for one in _undisturbed(log)
-        if len(creators(one.key)) == log.copies and one.refused - creators(one.key)
+        request
+        for request in _undisturbed(log)
+        if len(creators(request.key)) == log.copies and request.refused - creators(request.key)
     ]
-    if astray and any(one.refused and one.key != INVALID_KEY for one, _ in lost.requests):
+    if astray and any(
+        request.refused and request.key != INVALID_KEY for request, _ in lost.requests
+    ):
         first = astray[0]
         yield request_cause(
             first,
@@ -508,10 +552,13 @@ def ring_defects(log: CourseLog) -> list[str]:
     The list is empty if the logged creates do not prove that the rings differ.
     """
     creates = log.requests.of("create")
-    first_replies = ({reply.peer for reply in one.replies[: log.copies]} for one in creates)
+    first_replies = ({reply.peer for reply in create.replies[: log.copies]} for create in creates)
     sets = {frozenset(peers) for peers in first_replies if len(peers) == log.copies}
     # On a single ring, a peer is in only three replica sets: as first, second and third replica.
-    if max(Counter(peer for one in sets for peer in one).values(), default=0) <= log.copies:
+    if (
+        max(Counter(peer for replicas in sets for peer in replicas).values(), default=0)
+        <= log.copies
+    ):
         return []
     if _is_never_a_replica(log):
         return ["each peer is missing from its own ring, since no coordinator is ever a replica"]
@@ -526,11 +573,15 @@ def stores_nothing(lost: LostCheck) -> Iterator[LossCause]:
     log = lost.log
     requests = _undisturbed(log)
     gone = [
-        one
-        for one in requests
-        if one.refused and not one.accepted and one.refused == log.requests.creators(one.key)
+        request
+        for request in requests
+        if request.refused
+        and not request.accepted
+        and request.refused == log.requests.creators(request.key)
     ]
-    if nearly_all(gone, requests) and any(one.key != INVALID_KEY for one, _ in lost.requests):
+    if nearly_all(gone, requests) and any(
+        request.key != INVALID_KEY for request, _ in lost.requests
+    ):
         first = gone[0]
         yield request_cause(
             first,
@@ -552,19 +603,25 @@ def stores_nothing(lost: LostCheck) -> Iterator[LossCause]:
 def shared_transactions(lost: LostCheck) -> Iterator[LossCause]:
     """Detect concurrent requests that share a transaction number and do not all get a result."""
     first: dict[tuple[int, int, int | None], LoggedRequest] = {}
-    unanswered = {one for one, _ in lost.requests if not one.results}
+    unanswered = {request for request, _ in lost.requests if not request.results}
     requests = _tested(lost.log)
-    if not any(one.results for one in requests):
+    if not any(request.results for request in requests):
         return
-    for one in requests:
-        for reply in one.replies[:1]:
-            other = first.setdefault((one.coordinator, one.tick, reply.transaction), one)
-            if other is not one and reply.transaction is not None and {one, other} & unanswered:
+    for request in requests:
+        for reply in request.replies[:1]:
+            other = first.setdefault(
+                (request.coordinator, request.tick, reply.transaction), request
+            )
+            if (
+                other is not request
+                and reply.transaction is not None
+                and {request, other} & unanswered
+            ):
                 lines = [other.replies[0], reply]
                 yield LossCause(
                     defects.SHARED_NUMBER,
-                    f"Peer {one.coordinator} used transID {reply.transaction} for both {other.key} "
-                    f"and {one.key}{at_lines(lines)}, and did not answer both.",
+                    f"Peer {request.coordinator} used transID {reply.transaction} for both "
+                    f"{other.key} and {request.key}{at_lines(lines)}, and did not answer both.",
                     [
                         "each operation needs a transaction number of its own",
                         "replicas log and reply with another number than that of the request",

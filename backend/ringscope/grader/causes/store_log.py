@@ -32,11 +32,15 @@ def no_operations(lost: LostCheck) -> Iterator[LossCause]:
 def never_created(lost: LostCheck) -> Iterator[LossCause]:
     """Detect keys of the test for which no replica logged a successful create."""
     log = lost.log
-    about = [a for a in log.requests.of(log.operation_kind or "create") if a.key != INVALID_KEY]
-    missing = [a for a in about if not log.requests.creators(a.key)]
-    matters = lost.part == "replicas" or not any(one.accepted for one in missing)
+    tested = [
+        request
+        for request in log.requests.of(log.operation_kind or "create")
+        if request.key != INVALID_KEY
+    ]
+    missing = [request for request in tested if not log.requests.creators(request.key)]
+    matters = lost.part == "replicas" or not any(request.accepted for request in missing)
     if missing and log.test != "create" and matters:
-        keys = tuple(dict.fromkeys(a.key for a in missing))
+        keys = tuple(dict.fromkeys(request.key for request in missing))
         yield LossCause(
             defects.NOT_CREATED,
             f"No replica ever logged that it stored {'key' if len(keys) == 1 else 'keys'} "
@@ -45,8 +49,8 @@ def never_created(lost: LostCheck) -> Iterator[LossCause]:
             [
                 line
                 for key in keys
-                for one in log.requests.for_key("create", key)
-                for line in one.lines()
+                for create in log.requests.for_key("create", key)
+                for line in create.lines()
             ],
             (),
             keys[:20],
@@ -59,7 +63,7 @@ def too_few_operations(lost: LostCheck) -> Iterator[LossCause]:
     The official grader needs all six to know which ticks belong to each step.
     """
     log = lost.log
-    requests = [one for one in log.requests.all if one.operation.kind == log.test]
+    requests = [request for request in log.requests.all if request.operation.kind == log.test]
     if log.stopped_at is not None and (not lost.is_official or log.steps[lost.part] is None):
         return  # The early stop of the program is the cause.
     if requests and len(requests) < len(STEPS):
@@ -74,7 +78,7 @@ def too_few_operations(lost: LostCheck) -> Iterator[LossCause]:
                 else "."
             ),
             (),
-            [one.operation.line for one in requests],
+            [request.operation.line for request in requests],
         )
 
 
@@ -98,7 +102,9 @@ def sorted_as_text(lost: LostCheck) -> Iterator[LossCause]:
     """Detect operations that the official grader misorders, as it sorts their ticks as text."""
     if not lost.is_official:
         return
-    ticks = [one.tick for one in lost.log.requests.all if one.operation.kind == lost.log.test]
+    ticks = [
+        request.tick for request in lost.log.requests.all if request.operation.kind == lost.log.test
+    ]
     if sorted(ticks) != sorted(ticks, key=str):
         yield LossCause(
             defects.OTHER_SCENARIO,
@@ -140,7 +146,11 @@ def misread_times(lost: LostCheck) -> Iterator[LossCause]:
 def redundant_copies(lost: LostCheck) -> Iterator[LossCause]:
     """Detect that stabilisation made copies of keys that were not needed."""
     log = lost.log
-    copies = [a for a in log.requests.unmatched if a.kind == "create" and a.role == "server"]
+    copies = [
+        result
+        for result in log.requests.unmatched
+        if result.kind == "create" and result.role == "server"
+    ]
     if not copies or not log.group.failures:
         return
     _, redundant = log.requests.redundant_copies(log.group, log.conditions.replicas)
@@ -165,9 +175,9 @@ def stale_copies(lost: LostCheck) -> Iterator[LossCause]:
         stale = [result for _, result in found]
         yield LossCause(
             defects.OLD_VALUES,
-            f"{capitalize(peer_set(a.peer for a in stale))} stored or read {first.value!r} for key "
-            f"{first.key}, first at tick {first.tick}{at_lines(stale)}, after its update "
-            f"to {update.value!r} had succeeded.",
+            f"{capitalize(peer_set(result.peer for result in stale))} stored or read "
+            f"{first.value!r} for key {first.key}, first at tick {first.tick}{at_lines(stale)}, "
+            f"after its update to {update.value!r} had succeeded.",
             [
                 "replicas log the update but do not store it",
                 "a peer that missed it still has the key, and stabilisation copies an old value",
@@ -187,8 +197,8 @@ def misaddressed_creates(lost: LostCheck) -> Iterator[LossCause]:
     if lost.is_official or log.test == "create":
         return
     keys = dict.fromkeys(request.key for request in log.requests.of(log.operation_kind or "create"))
-    creates = [one for key in keys for one in log.requests.for_key("create", key)]
-    wrong = [one for one in creates if has_one_address(one)]
+    creates = [create for key in keys for create in log.requests.for_key("create", key)]
+    wrong = [create for create in creates if has_one_address(create)]
     if wrong:
         first = wrong[0]
         yield LossCause(
@@ -197,15 +207,15 @@ def misaddressed_creates(lost: LostCheck) -> Iterator[LossCause]:
             "all server lines of the create have the address of the coordinator, peer "
             f"{first.coordinator}{at_lines(first.replies)}.",
             wording.ONE_ADDRESS,
-            [reply for one in wrong for reply in one.replies],
+            [reply for create in wrong for reply in create.replies],
         )
 
 
 def debug_lines(lost: LostCheck) -> Iterator[LossCause]:
     """Detect debug output that the official grader counts as an operation or a result."""
-    for what in ("operation", "success", "fail"):
+    for word in ("operation", "success", "fail"):
         yield from misread_lines(
-            lost, f"{lost.log.test} {what}", "record", OperationRecord, ResultRecord
+            lost, f"{lost.log.test} {word}", "record", OperationRecord, ResultRecord
         )
 
 

@@ -47,8 +47,8 @@ class ToMend(msgspec.Struct, frozen=True):
         where = f"{pluralize(self.points, 'point')} in {join_words(self.checks, 6)}"
         if not self.shared:
             return where
-        some = "all" if self.shared == self.points else self.shared
-        return f"{where}; {some} of them have another cause too"
+        how_many = "all" if self.shared == self.points else self.shared
+        return f"{where}; {how_many} of them have another cause too"
 
     def lines(self) -> Iterator[str]:
         """Yield the details as lines of text: the finding, a log line and the possible reasons."""
@@ -76,14 +76,16 @@ def what_to_mend(checks: Iterable[Check]) -> list[ToMend]:
         shared = lost if len({_defect(cause) for cause in causes}) > 1 else 0
         scenario = scenario_of_check(check)
         for cause in causes:
-            one = found.get(_defect(cause)) or ToMend(cause, scenario, (), 0, 0)
-            reasons = tuple(dict.fromkeys([*one.cause.reasons, *cause.reasons]))
-            one = replace(one, cause=replace(one.cause, reasons=reasons))
-            if check.id not in one.checks:
-                ids = (*one.checks, check.id)
-                one = replace(one, checks=ids, points=one.points + lost, shared=one.shared + shared)
-            found[_defect(cause)] = one
-    return sorted(found.values(), key=lambda one: one.cause.kind not in ("crash", "stop"))
+            item = found.get(_defect(cause)) or ToMend(cause, scenario, (), 0, 0)
+            reasons = tuple(dict.fromkeys([*item.cause.reasons, *cause.reasons]))
+            item = replace(item, cause=replace(item.cause, reasons=reasons))
+            if check.id not in item.checks:
+                ids = (*item.checks, check.id)
+                item = replace(
+                    item, checks=ids, points=item.points + lost, shared=item.shared + shared
+                )
+            found[_defect(cause)] = item
+    return sorted(found.values(), key=lambda item: item.cause.kind not in ("crash", "stop"))
 
 
 def _defect(cause: Cause) -> str:
@@ -96,8 +98,8 @@ def _defect(cause: Cause) -> str:
 
 def in_mending_order(checks: Iterable[Check]) -> list[Check]:
     """Sort checks so that each follows those that it depends on, such as removals after joins."""
-    places = {name: place for place, name in enumerate(_ORDER)}
-    return sorted(checks, key=lambda check: places.get(check.id, len(places)))
+    indexes = {name: index for index, name in enumerate(_ORDER)}
+    return sorted(checks, key=lambda check: indexes.get(check.id, len(indexes)))
 
 
 def scenario_of_check(check: Check) -> str:
@@ -106,10 +108,12 @@ def scenario_of_check(check: Check) -> str:
 
 
 def _causes(check: Check) -> Sequence[Cause]:
-    why = check.explanation
-    if why is None:
+    explanation = check.explanation
+    if explanation is None:
         return [defects.UNEXPLAINED.cause(check.reason)]
-    return why.defects or [defects.NO_CAUSE.cause(" ".join([check.reason, *why.causes]))]
+    return explanation.defects or [
+        defects.NO_CAUSE.cause(" ".join([check.reason, *explanation.causes]))
+    ]
 
 
 def with_crash(check: Check, ended: str, site: str) -> Check:
@@ -121,9 +125,9 @@ def with_crash(check: Check, ended: str, site: str) -> Check:
         ended: How the program ended, as text.
         site: Sentences about the line at which the program crashes, or "" if that is unknown.
     """
-    why = check.explanation
-    known = next(filter(_may_be_crash, why.defects), None) if why else None
-    if why is None or known is None or (known.kind == "crash" and not site):
+    explanation = check.explanation
+    known = next(filter(_may_be_crash, explanation.defects), None) if explanation else None
+    if explanation is None or known is None or (known.kind == "crash" and not site):
         return check
     text = f"The program crashed ({ended}); no line of yours was found at which it does."
     if site:
@@ -131,9 +135,11 @@ def with_crash(check: Check, ended: str, site: str) -> Check:
     crash = defects.CRASHES.cause(
         text, line=known.line if known.kind == "stop" else None, kind="crash"
     )
-    causes = [crash, *(one for one in why.defects if not _may_be_crash(one))]
-    why = replace(why, causes=(text, *why.causes), specific=True, defects=causes)
-    return replace(check, explanation=why)
+    causes = [crash, *(cause for cause in explanation.defects if not _may_be_crash(cause))]
+    explanation = replace(
+        explanation, causes=(text, *explanation.causes), specific=True, defects=causes
+    )
+    return replace(check, explanation=explanation)
 
 
 def _may_be_crash(cause: Cause) -> bool:

@@ -13,67 +13,72 @@ from ringscope.grader.logs.records import quote_line
 _PATIENCE = 50
 
 
-def is_settled(way: Journey) -> bool:
+def is_settled(trace: Journey) -> bool:
     """Return whether the operation's coordinator logs the correct result, once and in time."""
-    return _fault(way) is None
+    return _fault(trace) is None
 
 
-def counted(way: Journey) -> LossCause | None:
+def counted(trace: Journey) -> LossCause | None:
     """Return the cause if the coordinator's result is missing, wrong, repeated or late."""
-    if (fault := _fault(way)) is None:
+    if (fault := _fault(trace)) is None:
         return None
-    live, (defect, logs, line) = way.live, fault
-    replies = [one for one in way.replies if one.target == way.coordinator]
+    run, (defect, logs, line) = trace.live, fault
+    replies = [reply for reply in trace.replies if reply.target == trace.coordinator]
     got = f"{len(replies)} replies" if len(replies) != 1 else "1 reply"
     if replies:
-        found = "a success" if way.should_succeed else "a fail"
+        found = "a success" if trace.should_succeed else "a fail"
         got += f" at tick {replies[0].tick + 1}, {'each ' * (len(replies) > 1)}after {found}"
-    if len(way.asked) > len(way.requests):
+    if len(trace.asked) > len(trace.requests):
         got += ", besides its own result"
     finding = (
-        f"Peer {way.coordinator} sends {way.name} at tick {way.tick}, and gets {got}. It {logs}."
+        f"Peer {trace.coordinator} sends {trace.name} at tick {trace.tick}, and gets {got}. "
+        f"It {logs}."
     )
-    if rival := _same_number(way):
-        finding += f" Its transID, {way.own_id}, is also that of {rival.name}."
-        place = live.sender(way.requests[0])
+    if rival := _same_number(trace):
+        finding += f" Its transID, {trace.own_id}, is also that of {rival.name}."
+        location = run.sender(trace.requests[0])
         return LossCause(
-            defects.SHARED_NUMBER, finding, peers=[way.coordinator], place=place, tick=way.tick
+            defects.SHARED_NUMBER,
+            finding,
+            peers=[trace.coordinator],
+            place=location,
+            tick=trace.tick,
         )
-    cause = partial(LossCause, defect, finding, _reasons(way, defect), peers=[way.coordinator])
-    function = live.handler("serve", replies[0]) if replies else live.function("serve")
-    shown = [way.results[line]] if line is not None else []
-    place = "".join(map(live.decider if defect.link == "counted" else live.logger, shown))
-    if defect == defects.QUORUM_IGNORED and not _is_early(way):
+    cause = partial(LossCause, defect, finding, _reasons(trace, defect), peers=[trace.coordinator])
+    function = run.handler("serve", replies[0]) if replies else run.function("serve")
+    shown = [trace.results[line]] if line is not None else []
+    location = "".join(map(run.decider if defect.link == "counted" else run.logger, shown))
+    if defect == defects.QUORUM_IGNORED and not _is_early(trace):
         # The code that logs success for other operations is where replies are counted.
-        results = (one for other in live.log.requests.all for one in other.successes)
-        success = min(results, key=lambda one: one.kind != way.kind, default=None)
-        place = live.decider(success) if success else place
-    return cause(evidence=shown, place=place or function.place, tick=way.tick + 2)
+        results = (result for other in run.log.requests.all for result in other.successes)
+        success = min(results, key=lambda result: result.kind != trace.kind, default=None)
+        location = run.decider(success) if success else location
+    return cause(evidence=shown, place=location or function.place, tick=trace.tick + 2)
 
 
-def _is_early(way: Journey) -> bool:
-    return any(one.tick <= way.tick + 2 for one in way.results)
+def _is_early(trace: Journey) -> bool:
+    return any(result.tick <= trace.tick + 2 for result in trace.results)
 
 
-def _has_quorum(way: Journey) -> bool:
-    serving = len(way.reached) + len(way.asked) - len(way.requests)
-    return serving >= way.live.log.conditions.quorum(way.request.operation.kind)
+def _has_quorum(trace: Journey) -> bool:
+    serving = len(trace.reached) + len(trace.asked) - len(trace.requests)
+    return serving >= trace.live.log.conditions.quorum(trace.request.operation.kind)
 
 
-def _fault(way: Journey) -> tuple[defects.Defect, str, int | None] | None:
+def _fault(trace: Journey) -> tuple[defects.Defect, str, int | None] | None:
     """Return what is wrong with the coordinator's results, or None if they are correct.
 
     The tuple has the defect, a phrase that says what the coordinator logs, and the index of the
     wrong result. The index is None if there is no result.
     """
-    has_quorum, results = _has_quorum(way), way.results
-    is_ok = has_quorum and way.should_succeed
+    has_quorum, results = _has_quorum(trace), trace.results
+    is_ok = has_quorum and trace.should_succeed
     if not results:
         defect = defects.REFUSALS_IGNORED if has_quorum else defects.NO_FAIL
         return (
             defects.QUORUM_IGNORED if is_ok else defect,
             # A much later line could belong to another operation.
-            f"logs no result up to tick {min(way.live.end, way.tick + _PATIENCE)}",
+            f"logs no result up to tick {min(trace.live.end, trace.tick + _PATIENCE)}",
             None,
         )
     first = results[0]
@@ -81,44 +86,47 @@ def _fault(way: Journey) -> tuple[defects.Defect, str, int | None] | None:
     if first.ok != is_ok:
         defect = defects.QUORUM_IGNORED if is_ok else defects.NO_QUORUM
         return defect, f"{logs}, where a {'success' if is_ok else 'fail'} is due", 0
-    if wrong := wrong_result(way, first):
+    if wrong := wrong_result(trace, first):
         return wrong[0], f"{logs}, {wrong[1]}", 0
     if len(results) > 1 and results[1].transaction == first.transaction:
         again = f"and again at tick {results[1].tick}: {quote_line(results[1].line)}"
         return defects.REPEATED_RESULTS, f"logs a result at tick {first.tick}, {again}", 1
-    if first.tick - way.tick >= (ANSWER_DUE + 1 if is_ok else _PATIENCE):
+    if first.tick - trace.tick >= (ANSWER_DUE + 1 if is_ok else _PATIENCE):
         return defects.LATE_RESULTS, f"logs the result only at tick {first.tick}", 0
     return None
 
 
-def _same_number(way: Journey) -> Journey | None:
+def _same_number(trace: Journey) -> Journey | None:
     """Return another operation with the same coordinator, tick and transaction number, if any."""
     together = (
-        one
-        for one in way.live.log.requests.all
-        if one is not way.request and (one.coordinator, one.tick) == (way.coordinator, way.tick)
+        request
+        for request in trace.live.log.requests.all
+        if request is not trace.request
+        and (request.coordinator, request.tick) == (trace.coordinator, trace.tick)
     )
-    others = filter(None, (Journey.of(way.live, one) for one in together))
-    return next((one for one in others if way.own_id == one.own_id is not None), None)
+    others = filter(None, (Journey.of(trace.live, request) for request in together))
+    return next((other for other in others if trace.own_id == other.own_id is not None), None)
 
 
-def _reasons(way: Journey, defect: defects.Defect) -> list[str]:
+def _reasons(trace: Journey, defect: defects.Defect) -> list[str]:
     if defect == defects.QUORUM_IGNORED:
-        if len(way.reached) < len(way.requests) and not _is_early(way):
+        if len(trace.reached) < len(trace.requests) and not _is_early(trace):
             return ["it waits for all replicas, and not for two", "a reply is not counted"]
-        return [
+        reasons = [
             "a reply is not recognised, or not matched with its operation",
             "the counter is not kept, or is compared wrongly",
-            "it gives up before the replies can arrive",
-        ][: 2 + _is_early(way)]
+        ]
+        if _is_early(trace):
+            reasons.append("it gives up before the replies can arrive")
+        return reasons
     if defect == defects.NO_QUORUM:
-        if not way.should_succeed:  # No replica has succeeded, so no threshold is too low.
+        if not trace.should_succeed:  # No replica has succeeded, so no threshold is too low.
             return [
                 "a refusal counts as a success",
                 "the result is logged as a success in any case",
             ]
         too_few = "fewer than two successes are taken for a quorum"
-        return [too_few] if _is_early(way) else [too_few, "the timeout logs success"]
+        return [too_few] if _is_early(trace) else [too_few, "the timeout logs success"]
     if defect == defects.NO_FAIL:
         return [
             "there is no timeout",

@@ -28,8 +28,8 @@ def counts(view: View, peer: int) -> list[int]:
 
     There are up to two: `Member.heartbeat`, and the heartbeat in the peer's own list entry.
     """
-    own = view.entry(peer)
-    return [one for one in (view.heartbeat, own.heartbeat if own else -1) if one != -1]
+    entry = view.entry(peer)
+    return [value for value in (view.heartbeat, entry.heartbeat if entry else -1) if value != -1]
 
 
 def renews(turn: Turn, member: int) -> bool:
@@ -43,55 +43,61 @@ def renews(turn: Turn, member: int) -> bool:
     return new.timestamp > old.timestamp or (new.timestamp < old.timestamp and bool(turn.handled))
 
 
-def storing(live: LiveRun, is_handling: bool = True) -> tuple[str, str]:
+def storing(run: LiveRun, is_handling: bool = True) -> tuple[str, str]:
     """Guess the `file:line` at which the student's code stores heartbeats.
 
     Returns the location, and a sentence that names the lines which compare heartbeats. The sentence
     is empty if there are no or many such lines, or if `is_handling` is false. Pass false if the
     peer was not handling a message.
     """
-    lines = next(filter(None, map(live.lines_with, _COMPARES)), ())
+    lines = next(filter(None, map(run.lines_with, _COMPARES)), ())
     if is_handling and 0 < len(lines) <= _NAMED:
-        where = lines[0].quote if len(lines) == 1 else join_words(one.place for one in lines)
+        where = lines[0].quote if len(lines) == 1 else join_words(line.place for line in lines)
         return lines[0].place, f" Heartbeats are compared in {where}."
-    return live.function("receive" if is_handling else "tick").place, ""
+    return run.function("receive" if is_handling else "tick").place, ""
 
 
-def too_high(live: LiveRun, member: int, until: int) -> LossCause | None:
+def too_high(run: LiveRun, member: int, until: int) -> LossCause | None:
     """Return the cause if a peer stores a higher heartbeat for `member` than the member has.
 
     Only ticks up to and including `until` are examined.
     """
-    earlier = (one for one in _inflating(live, member) if one.tick <= until)
-    if not (turns := sorted(earlier, key=lambda one: one.tick)):
+    earlier = (turn for turn in _inflating(run, member) if turn.tick <= until)
+    if not (turns := sorted(earlier, key=lambda turn: turn.tick)):
         return None
-    turn = next((one for one in turns if one.tick >= _DISTINCT + TFAIL), turns[0])
+    turn = next((turn for turn in turns if turn.tick >= _DISTINCT + TFAIL), turns[0])
     old, new, message = turn.before.entry(member), turn.after.entry(member), turn.handled
     assert new is not None
-    own = max(counts(live.view(turn.tick, member), member))
+    actual = max(counts(run.view(turn.tick, member), member))
     finding = (
         f"{turn.doing}, and stores heartbeat {new.heartbeat} for peer {member}, which has itself "
-        f"only got to {own}."
+        f"only got to {actual}."
     )
-    defect, place = defects.WRONG_HEARTBEAT, live.function("receive" if message else "tick").place
-    if message and (told := message.view.entry(member)) and is_readable(message):
-        if not has_number(message, told.heartbeat) and has_number(message, new.heartbeat):
+    defect, location = defects.WRONG_HEARTBEAT, run.function("receive" if message else "tick").place
+    if message and (sender_entry := message.view.entry(member)) and is_readable(message):
+        if not has_number(message, sender_entry.heartbeat) and has_number(message, new.heartbeat):
             finding += (
-                f" The sender's entry has {told.heartbeat}, but its {described(message)} has only "
-                "the higher number."
+                f" The sender's entry has {sender_entry.heartbeat}, but its "
+                f"{described(message)} has only the higher number."
             )
-            defect, place = defects.NOT_CARRIED, live.writer(message)
+            defect, location = defects.NOT_CARRIED, run.writer(message)
     elif old and new.heartbeat == old.heartbeat + 1 and not message:
         defect = defects.RAISED_BY_OTHERS
-    return LossCause(defect, finding, peers=[turn.peer], place=place, tick=turn.tick)
+    return LossCause(defect, finding, peers=[turn.peer], place=location, tick=turn.tick)
 
 
-def _inflating(live: LiveRun, member: int) -> Iterator[Turn]:
+def _inflating(run: LiveRun, member: int) -> Iterator[Turn]:
     """Yield the turns that store a heartbeat of `member` that neither it nor the sender had."""
-    for peer in (one for one in live.log.group.members if one != member):
-        for turn in live.changes(peer, member):
-            own, new = counts(live.view(turn.tick, member), member), turn.after.entry(member)
+    for peer in (peer for peer in run.log.group.members if peer != member):
+        for turn in run.changes(peer, member):
+            actual, new = counts(run.view(turn.tick, member), member), turn.after.entry(member)
             known = turn.before.entry(member), turn.handled and turn.handled.view.entry(member)
-            highest = max([*(one + 1 for one in own), *(one.heartbeat for one in known if one), 0])
-            if own and new and new.heartbeat > highest:
+            highest = max(
+                [
+                    *(value + 1 for value in actual),
+                    *(entry.heartbeat for entry in known if entry),
+                    0,
+                ]
+            )
+            if actual and new and new.heartbeat > highest:
                 yield turn

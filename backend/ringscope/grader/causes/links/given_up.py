@@ -31,43 +31,45 @@ class Moment(NamedTuple):
     removal: RemovedRecord | None = None
 
 
-def first_given_up(live: LiveRun, until: int) -> Moment | None:
+def first_given_up(run: LiveRun, until: int) -> Moment | None:
     """Return the first moment at which a peer removes or erases a live member, up to `until`.
 
     Returns None if there is none, or if message loss or an injected fault may be to blame.
     """
-    group = live.log.group
+    group = run.log.group
     logged = [
-        Moment(one.tick, one.peer, one.member, "removes", live.turn_of(one), one)
-        for one in group.false_removals[:1]
+        Moment(line.tick, line.peer, line.member, "removes", run.turn_of(line), line)
+        for line in group.false_removals[:1]
     ]
     # Some solutions erase a suspect and add it back without logging, which costs no points. So only
     # entries that are still missing at `until` count.
     erased = [
         Moment(turn.tick, peer, member, "erases", turn)
         for peer in group.members
-        for member in {*group.members} - {*live.view(until, peer).ids} - {peer}
-        for turn in live.changes(peer, member)[-1:]
+        for member in {*group.members} - {*run.view(until, peer).ids} - {peer}
+        for turn in run.changes(peer, member)[-1:]
         if not logged and turn.tick <= until and group.is_alive(member, turn.tick)
         if len(turn.after.ids) < len(turn.before.ids)  # Otherwise it was overwritten.
     ]
-    first = min([*logged, *erased], key=lambda one: one.tick, default=None)
-    return first if first and first.tick <= until and live.is_calm else None
+    first = min([*logged, *erased], key=lambda moment: moment.tick, default=None)
+    return first if first and first.tick <= until and run.is_calm else None
 
 
-def last_word(live: LiveRun, peer: int, until: int) -> Moment | None:
+def last_word(run: LiveRun, peer: int, until: int) -> Moment | None:
     """Return the moment just after the last message that `peer` sent before tick `until`.
 
     The moment's member is the one with the oldest entry in the peer's list. Returns None if the
     list has no other member.
     """
-    sent = to_others(live, range(until), peer)
+    sent = to_others(run, range(until), peer)
     tick = sent[-1].tick + 1 if sent else 0
-    view = live.view(tick, peer)
+    view = run.view(tick, peer)
     ages = [
-        (entry.timestamp, one) for one in view.ids if one != peer and (entry := view.entry(one))
+        (entry.timestamp, member)
+        for member in view.ids
+        if member != peer and (entry := view.entry(member))
     ]
-    members = [one for _, one in sorted(ages) if one in live.log.group.members]
+    members = [member for _, member in sorted(ages) if member in run.log.group.members]
     return Moment(tick, peer, members[0], "stops sending to") if members else None
 
 
@@ -81,17 +83,19 @@ class GivenUp:
         gap: The ticks from `renewal`, or else from the logged join, to the moment.
     """
 
-    def __init__(self, live: LiveRun, moment: Moment) -> None:
-        self.live, self.moment = live, moment
+    def __init__(self, run: LiveRun, moment: Moment) -> None:
+        self.live, self.moment = run, moment
         self.tick, self.peer, self.member, _, self.turn, _ = moment
         self.changes = [
-            one
-            for one in live.changes(self.peer, self.member)
-            if one.tick <= self.tick and one is not self.turn and one.after.entry(self.member)
+            turn
+            for turn in run.changes(self.peer, self.member)
+            if turn.tick <= self.tick and turn is not self.turn and turn.after.entry(self.member)
         ]
-        self.renewal = next((one for one in self.changes[::-1] if renews(one, self.member)), None)
+        self.renewal = next(
+            (turn for turn in self.changes[::-1] if renews(turn, self.member)), None
+        )
         self.entry = self.renewal.after.entry(self.member) if self.renewal else None
-        joined = live.log.group.joins.get(self.peer, {}).get(self.member)
+        joined = run.log.group.joins.get(self.peer, {}).get(self.member)
         self.gap = range((self.renewal or joined or moment).tick, self.tick)
 
     @property
@@ -102,10 +106,10 @@ class GivenUp:
         return logger or self.live.function("receive" if is_handling else "tick").place
 
     def cause(
-        self, defect: Defect, seen: str, reasons: Sequence[str] = (), *, place: str, tick: int
+        self, defect: Defect, finding: str, reasons: Sequence[str] = (), *, place: str, tick: int
     ) -> LossCause:
         """Create a cause whose text describes the wrong removal, followed by `finding`."""
-        cause = LossCause(defect, seen, reasons, peers=[self.peer], place=place, tick=tick)
+        cause = LossCause(defect, finding, reasons, peers=[self.peer], place=place, tick=tick)
         return self.preceded(cause)
 
     def preceded(self, cause: LossCause) -> LossCause:

@@ -13,42 +13,47 @@ from ringscope.grader.causes.lost_check import LossCause, LostCheck
 from ringscope.grader.logs.records import JoinedRecord, RemovedRecord
 
 
-def heartbeat(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
+def heartbeat(lost: LostCheck, run: LiveRun) -> Iterator[LossCause]:
     """Detect the first membership step that fails in the run, from joining to logging a removal."""
     follow = _joins if lost.part == "join" else _removals
-    if cause := not_joined(live) or backlog(live) or follow(lost, live):
+    if cause := not_joined(run) or backlog(run) or follow(lost, run):
         yield cause
 
 
-def before_crash(live: LiveRun) -> LossCause | None:
+def before_crash(run: LiveRun) -> LossCause | None:
     """Return the cause of a bogus join or a false removal before the program crashed, if any.
 
     Either would cost points even without the crash.
     """
-    joins, members = live.log.records.of(JoinedRecord), live.log.group.members
-    strangers = [one for one in joins if one.member not in members and one.tick < live.end]
-    return wrong_line(live, strangers) or false_removal(live, live.end - 1)
+    joins, members = run.log.records.of(JoinedRecord), run.log.group.members
+    strangers = [join for join in joins if join.member not in members and join.tick < run.end]
+    return wrong_line(run, strangers) or false_removal(run, run.end - 1)
 
 
-def _joins(lost: LostCheck, live: LiveRun) -> LossCause | None:
-    wrong = wrong_line(live, lost.log.records.of(JoinedRecord))
-    return wrong or false_removal(live, JOINING) or missing_join(live)
+def _joins(lost: LostCheck, run: LiveRun) -> LossCause | None:
+    wrong = wrong_line(run, lost.log.records.of(JoinedRecord))
+    return wrong or false_removal(run, JOINING) or missing_join(run)
 
 
-def _removals(lost: LostCheck, live: LiveRun) -> LossCause | None:
+def _removals(lost: LostCheck, run: LiveRun) -> LossCause | None:
     """Return the cause of wrong or missing removals, or None if none is found.
 
     Only the accuracy check counts false and repeated removals. The earlier of the two is diagnosed.
     """
-    log, is_exact = lost.log, lost.part == "accuracy"
-    until = live.end if is_exact else log.conditions.crash_tick
-    first = min((one.tick for one in log.group.false_removals if one.tick <= until), default=None)
-    if is_exact and (again := repeated_removal(live, first or live.end)):
+    log, is_accuracy = lost.log, lost.part == "accuracy"
+    until = run.end if is_accuracy else log.conditions.crash_tick
+    first = min(
+        (record.tick for record in log.group.false_removals if record.tick <= until), default=None
+    )
+    if is_accuracy and (again := repeated_removal(run, first or run.end)):
         return again
-    lines = [one for one in log.records.of(RemovedRecord) if one.tick <= (first or live.end)]
-    cause = wrong_erasure(live, first or live.end) or wrong_line(live, lines)
-    if cause := cause or false_removal(live, until) or before_silence(live) or has_left(live):
+    lines = [
+        record for record in log.records.of(RemovedRecord) if record.tick <= (first or run.end)
+    ]
+    if cause := wrong_erasure(run, first or run.end) or wrong_line(run, lines):
         return cause
-    if is_exact and log.group.false_removals:
+    if cause := false_removal(run, until) or before_silence(run) or has_left(run):
+        return cause
+    if is_accuracy and log.group.false_removals:
         return None
-    return missing_removal(live)
+    return missing_removal(run)

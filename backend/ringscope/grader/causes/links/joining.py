@@ -24,80 +24,86 @@ JOINING = 15
 _REPLY = re.compile(r"(?i)JOIN_?(REP|RSP|RES|ACK)")
 
 
-def not_joined(live: LiveRun) -> LossCause | None:
+def not_joined(run: LiveRun) -> LossCause | None:
     """Return why a peer never enters the group, or None if no peer stays outside.
 
     For a Python node, this checks only that some peer sends a message to another.
     """
-    if not live.has_introducer:
-        return _of_a_node(live)
-    end = min(live.log.conditions.crash_tick - 1, live.end)
-    talking = {one.source for one in to_others(live, range(end - SILENCE, end))}
+    if not run.has_introducer:
+        return _of_a_node(run)
+    end = min(run.log.conditions.crash_tick - 1, run.end)
+    talking = {message.source for message in to_others(run, range(end - SILENCE, end))}
     outside = [
         peer
-        for peer in live.log.group.members
-        if peer not in talking and live.turns[peer] and not _was_in_group(live, peer)
+        for peer in run.log.group.members
+        if peer not in talking and run.turns[peer] and not _was_in_group(run, peer)
     ]
     if outside[:1] == [INTRODUCER] and len(outside) > 1:
         del outside[0]
-    return _way_in(live, outside[0], end) if outside else None
+    return _way_in(run, outside[0], end) if outside else None
 
 
-def has_left(live: LiveRun) -> LossCause | None:
+def has_left(run: LiveRun) -> LossCause | None:
     """Return the cause if a live peer sets `inGroup` back to false and never rejoins."""
-    for peer in live.log.group.survivors:
-        if _was_in_group(live, peer) and not live.view(live.end, peer).in_group:
-            turn = next(one for one in reversed(live.turns[peer]) if one.before.in_group)
+    for peer in run.log.group.survivors:
+        if _was_in_group(run, peer) and not run.view(run.end, peer).in_group:
+            turn = next(turn for turn in reversed(run.turns[peer]) if turn.before.in_group)
             finding = f"{turn.doing}, and sets inGroup to false, so it takes no more turns."
-            place = live.function("receive" if turn.handled else "tick").place
+            location = run.function("receive" if turn.handled else "tick").place
             return LossCause(
-                defects.NOT_IN_GROUP, finding, (), (), [peer], place=place, tick=turn.tick
+                defects.NOT_IN_GROUP, finding, (), (), [peer], place=location, tick=turn.tick
             )
     return None
 
 
-def _was_in_group(live: LiveRun, peer: int) -> bool:
-    return any(one.after.in_group for one in live.turns[peer])
+def _was_in_group(run: LiveRun, peer: int) -> bool:
+    return any(turn.after.in_group for turn in run.turns[peer])
 
 
-def _of_a_node(live: LiveRun) -> LossCause | None:
-    if to_others(live, range(live.end + 1)):
+def _of_a_node(run: LiveRun) -> LossCause | None:
+    if to_others(run, range(run.end + 1)):
         return None
     return LossCause(
         defects.FIRST_MESSAGE,
         "No peer sends a message yet, so each knows only itself. Call self.send in tick, and "
         "keep those whom a peer hears of in self.members.",
-        place=live.function("tick").place,
+        place=run.function("tick").place,
         tick=1,
         kind="start",
     )
 
 
-def _way_in(live: LiveRun, peer: int, end: int) -> LossCause | None:
-    receive, cause = live.function("receive"), partial(LossCause, peers=[peer])
-    own = [one for one in live.gossip if one.source == peer]
-    request = next((one for one in own if one.target == INTRODUCER), None)
+def _way_in(run: LiveRun, peer: int, end: int) -> LossCause | None:
+    receive, cause = run.function("receive"), partial(LossCause, peers=[peer])
+    sent = [message for message in run.gossip if message.source == peer]
+    request = next((message for message in sent if message.target == INTRODUCER), None)
     if request is None or peer == INTRODUCER:
-        finding, place = f"Peer {peer} starts, and sends nothing.", live.function("join").place
+        finding, location = f"Peer {peer} starts, and sends nothing.", run.function("join").place
         if peer == INTRODUCER:
             finding = "The introducer, peer 1, starts, but its inGroup stays false."
-            return cause(defects.NOT_IN_GROUP, finding, place=place, tick=0)
-        if own:
+            return cause(defects.NOT_IN_GROUP, finding, place=location, tick=0)
+        if sent:
             finding = (
-                f"At tick {own[0].tick} peer {peer} sends {own[0].name} to peer {own[0].target}, "
-                "and nothing to the introducer, peer 1."
+                f"At tick {sent[0].tick} peer {peer} sends {sent[0].name} to peer "
+                f"{sent[0].target}, and nothing to the introducer, peer 1."
             )
-            place = live.sender(own[0])
-        return refusal(live, range(end), peer) or cause(
-            defects.NO_JOIN_REQUEST, finding, place=place, tick=live.turns[peer][0].tick
+            location = run.sender(sent[0])
+        return refusal(run, range(end), peer) or cause(
+            defects.NO_JOIN_REQUEST, finding, place=location, tick=run.turns[peer][0].tick
         )
     answers = request.turn.sent if request.turn else []
-    replies = [one for one in answers if _REPLY.search(one.kind) or one.target == INTRODUCER]
-    got = [one for one in live.gossip if one.target == peer and one.tick > request.tick]
-    if got and (not replies or any(_REPLY.search(one.kind) for one in got)):
-        answer = next((one for one in got if _REPLY.search(one.kind)), got[0])
+    replies = [
+        message
+        for message in answers
+        if _REPLY.search(message.kind) or message.target == INTRODUCER
+    ]
+    received = [
+        message for message in run.gossip if message.target == peer and message.tick > request.tick
+    ]
+    if received and (not replies or any(_REPLY.search(message.kind) for message in received)):
+        answer = next((message for message in received if _REPLY.search(message.kind)), received[0])
         reasons = [f"{receive.name} does not recognise the answer", "it does not set inGroup"]
-        if any(map(_REPLY.search, live.code.kinds[0])) and not _REPLY.search(answer.kind):
+        if any(map(_REPLY.search, run.code.kinds[0])) and not _REPLY.search(answer.kind):
             reasons.insert(0, "no answer is sent, or its type is not set")
         finding = (
             f"Peer {peer} asks to join at tick {request.tick}, and gets {answer.name} from peer "
@@ -111,8 +117,8 @@ def _way_in(live: LiveRun, peer: int, end: int) -> LossCause | None:
     asked = f"Peer {INTRODUCER} gets {request.name} from peer {peer} at tick {tick}"
     if is_readable(request) and not has_number(request, peer):
         finding = f"{asked}, and the id {peer} is not in its {len(request.payload)} bytes."
-        return cause(defects.NAMELESS_REQUEST, finding, place=live.writer(request))
-    if refused := request.turn and refusal_in(live, request.turn):
+        return cause(defects.NAMELESS_REQUEST, finding, place=run.writer(request))
+    if refused := request.turn and refusal_in(run, request.turn):
         finding = f"{asked}, and peer {peer} never gets an answer. {refused.finding}"
         return cause(defects.ANSWER_ASTRAY, finding, place=refused.place)
     if receive.is_empty:
@@ -124,8 +130,8 @@ def _way_in(live: LiveRun, peer: int, end: int) -> LossCause | None:
     if answers := replies or answers:
         finding = (
             f"{asked}, and then sends {answers[-1].name} only to "
-            f"{peer_set(one.target for one in answers)}. Peer {peer} stays outside."
+            f"{peer_set(message.target for message in answers)}. Peer {peer} stays outside."
         )
-        return cause(defects.ANSWER_ASTRAY, finding, place=live.sender(answers[-1]))
+        return cause(defects.ANSWER_ASTRAY, finding, place=run.sender(answers[-1]))
     finding = f"{asked}, and sends nothing in return. Peer {peer} never gets a message."
     return cause(defects.SILENT_INTRODUCER, finding, place=receive.place)

@@ -21,32 +21,38 @@ class Journey:
             sending itself a message.
     """
 
-    def __init__(self, live: LiveRun, operation: OperationStarted, request: LoggedRequest) -> None:
-        self.live, self.operation, self.request = live, operation, request
+    def __init__(self, run: LiveRun, operation: OperationStarted, request: LoggedRequest) -> None:
+        self.live, self.operation, self.request = run, operation, request
         self.kind, self.key, self.tick = operation.kind, operation.key, operation.tick
         self.coordinator, self.name = operation.coordinator, f"the {self.kind} of {self.key}"
-        self.messages = [one for one in live.of_store if one.transaction == operation.transaction]
-        self.requests = [one for one in self.messages if one.tick == self.tick]
-        self.asked = [one.target for one in self.requests]
+        self.messages = [sent for sent in run.of_store if sent.transaction == operation.transaction]
+        self.requests = [sent for sent in self.messages if sent.tick == self.tick]
+        self.asked = [sent.target for sent in self.requests]
         if self.coordinator not in self.asked and self.lines_of(self.coordinator):
             self.asked.append(self.coordinator)
 
     @classmethod
-    def of(cls, live: LiveRun, request: LoggedRequest) -> "Journey | None":
+    def of(cls, run: LiveRun, request: LoggedRequest) -> "Journey | None":
         """Find the logged `request` in the run, and return its trace.
 
         Returns None if the run has no such operation, or ends before the answer is due.
         """
         logged = request.tick, request.operation.kind, request.key
-        found = (one for one in live.operations if (one.tick, one.kind, one.key) == logged)
-        one = next(found, None)
-        return cls(live, one, request) if one and one.tick + ANSWER_DUE < live.end else None
+        found = (
+            started
+            for started in run.operations
+            if (started.tick, started.kind, started.key) == logged
+        )
+        started = next(found, None)
+        return (
+            cls(run, started, request) if started and started.tick + ANSWER_DUE < run.end else None
+        )
 
     @property
     def reached(self) -> Sequence[Sent]:
         """The coordinator's requests whose target replica is alive when they arrive."""
         group = self.live.log.group
-        return [one for one in self.requests if group.is_alive(one.target, self.tick + 1)]
+        return [sent for sent in self.requests if group.is_alive(sent.target, self.tick + 1)]
 
     @property
     def should_succeed(self) -> bool:
@@ -61,8 +67,8 @@ class Journey:
 
     def value_at(self, peer: int, tick: int) -> str | None:
         """Return the value that `peer` stores for the operation's key after `tick`, or None."""
-        copies = (one for one in self.live.copies if (one.peer, one.key) == (peer, self.key))
-        return next(reversed([one.value for one in copies if one.tick <= tick]), None)
+        copies = (copy for copy in self.live.copies if (copy.peer, copy.key) == (peer, self.key))
+        return next(reversed([copy.value for copy in copies if copy.tick <= tick]), None)
 
     def lines_of(self, replica: int) -> list[ResultRecord]:
         """Return the lines that `replica` logs for this operation.
@@ -70,36 +76,38 @@ class Journey:
         This includes lines with a wrong kind, key or address that it logs while handling the
         request.
         """
-        turns = [one.turn for one in self.requests if one.target == replica and one.turn]
-        during = (one for turn in turns for one in turn.logged if isinstance(one, ResultRecord))
-        own = (one for one in self.request.replies if self._author(one) == replica)
-        others = {id(one) for one in self._of_others}
-        return [*dict.fromkeys([*own, *(one for one in during if id(one) not in others)])]
+        turns = [sent.turn for sent in self.requests if sent.target == replica and sent.turn]
+        during = (line for turn in turns for line in turn.logged if isinstance(line, ResultRecord))
+        replies = (line for line in self.request.replies if self._author(line) == replica)
+        others = {id(line) for line in self._of_others}
+        return [*dict.fromkeys([*replies, *(line for line in during if id(line) not in others)])]
 
     @cached_property
     def replies(self) -> Sequence[Sent]:
         """The messages that the replicas send for this operation after its first tick."""
-        return [one for one in self.messages if one.tick > self.tick and one.source in self.asked]
+        return [
+            sent for sent in self.messages if sent.tick > self.tick and sent.source in self.asked
+        ]
 
     @cached_property
     def results(self) -> Sequence[ResultRecord]:
         """The coordinator's result lines for this operation, even with a wrong kind or key."""
-        turns = {one.turn for one in self.replies if one.target == self.coordinator}
+        turns = {sent.turn for sent in self.replies if sent.target == self.coordinator}
         strays = (
-            one
-            for one in self.live.log.requests.unmatched
-            if one.role == "coordinator" and 0 < one.tick - self.tick < ANSWER_LIMIT
-            if self._author(one) == self.coordinator
-            if one.transaction == self.own_id or self.live.turn_of(one) in turns - {None}
+            line
+            for line in self.live.log.requests.unmatched
+            if line.role == "coordinator" and 0 < line.tick - self.tick < ANSWER_LIMIT
+            if self._author(line) == self.coordinator
+            if line.transaction == self.own_id or self.live.turn_of(line) in turns - {None}
         )
-        return sorted([*self.request.results, *strays], key=lambda one: one.line)
+        return sorted([*self.request.results, *strays], key=lambda line: line.line)
 
     @cached_property
     def own_id(self) -> int | None:
         """The transaction number that the student's code gave this operation, if known."""
-        sent = (self.live.fields_of(one).get("transID") for one in self.requests)
-        logged = (one.transaction for one in self.request.replies)
-        return next((int(one) for one in sent if one), next(logged, None))
+        sent = (self.live.fields_of(sent).get("transID") for sent in self.requests)
+        logged = (line.transaction for line in self.request.replies)
+        return next((int(number) for number in sent if number), next(logged, None))
 
     def _author(self, line: ResultRecord) -> int:
         return turn.peer if (turn := self.live.turn_of(line)) else line.peer
@@ -111,4 +119,4 @@ class Journey:
         A peer may log these while it handles an unrelated request, so they are not replica lines.
         """
         requests = self.live.log.requests.all
-        return [line for one in requests for line in one.results]
+        return [line for request in requests for line in request.results]

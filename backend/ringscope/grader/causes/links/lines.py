@@ -21,32 +21,32 @@ _MISREAD = (
 )
 
 
-def wrong_line(live: LiveRun, records: Sequence[AboutMember]) -> LossCause | None:
+def wrong_line(run: LiveRun, records: Sequence[AboutMember]) -> LossCause | None:
     """Return the cause of the first join or removal line in `records` with a wrong address.
 
     An address is wrong if no peer has it, or if it does not fit what the logging peer did in that
     turn. Returns None if no line is found to be wrong.
     """
-    found = (_checked(live, one, turn) for one in records if (turn := live.turn_of(one)))
+    found = (_checked(run, record, turn) for record in records if (turn := run.turn_of(record)))
     return next(filter(None, found), None)
 
 
-def _checked(live: LiveRun, record: AboutMember, turn: Turn) -> LossCause | None:
-    group, member, is_join = live.log.group, record.member, isinstance(record, JoinedRecord)
+def _checked(run: LiveRun, record: AboutMember, turn: Turn) -> LossCause | None:
+    group, member, is_join = run.log.group, record.member, isinstance(record, JoinedRecord)
     if member not in group.members and member in _unsigned([*turn.before.ids, *turn.after.ids]):
-        return _stranger(live, turn.peer, member)
-    if member not in group.members and is_join and turn.handled and not live.shows_lists:
+        return _stranger(run, turn.peer, member)
+    if member not in group.members and is_join and turn.handled and not run.shows_lists:
         finding = (
             f"{turn.doing}, with {len(turn.handled.payload)} bytes, and logs "
             f"{quote_line(record.line)}. No peer has that address."
         )
         reasons = [*_MISREAD, "the address is put together wrongly for the log"]
-        return LossCause(defects.STRANGER, finding, reasons, [record], place=live.logger(record))
+        return LossCause(defects.STRANGER, finding, reasons, [record], place=run.logger(record))
     old, new = (turn.before, turn.after) if is_join else (turn.after, turn.before)
-    logged = {one.member for one in turn.logged if isinstance(one, type(record))}
+    logged = {line.member for line in turn.logged if isinstance(line, type(record))}
     changed = {*new.ids} - {*old.ids}
     if is_join and (strangers := changed - {*group.members}):
-        return _stranger(live, turn.peer, min(strangers) % 2**32)
+        return _stranger(run, turn.peer, min(strangers) % 2**32)
     unlogged = changed - logged - {turn.peer}
     is_other = bool(unlogged) and member not in changed
     if is_join and member == turn.peer:
@@ -54,7 +54,7 @@ def _checked(live: LiveRun, record: AboutMember, turn: Turn) -> LossCause | None
         is_other = is_other and not unlogged <= {*group.joins.get(turn.peer, ())}
     if not (is_join or group.is_alive(member, turn.tick)):
         # Some solutions log a removal long before they erase the entry.
-        is_other = is_other and any(group.is_alive(one, turn.tick) for one in unlogged)
+        is_other = is_other and any(group.is_alive(listed, turn.tick) for listed in unlogged)
     is_named = member in group.members and f" {address(member)} " in record.line.text
     if is_named and not is_other and record.line.text.split()[0] == address(turn.peer):
         return None
@@ -65,44 +65,59 @@ def _checked(live: LiveRun, record: AboutMember, turn: Turn) -> LossCause | None
     is_swapped = member == turn.peer != record.peer and record.peer in changed
     reason = ["the line has the two addresses in the wrong order; the peer's own comes first"]
     defect = defects.WRONG_JOINED if is_join else defects.WRONG_REMOVED
-    place = live.logger(record)
-    return LossCause(defect, finding, reason * is_swapped, [record], [turn.peer], place=place)
+    location = run.logger(record)
+    return LossCause(defect, finding, reason * is_swapped, [record], [turn.peer], place=location)
 
 
-def wrong_erasure(live: LiveRun, until: int) -> LossCause | None:
+def wrong_erasure(run: LiveRun, until: int) -> LossCause | None:
     """Return the cause if a peer erases a live member instead of a failed one by tick `until`."""
-    group, start = live.log.group, live.log.group.first_failure or until
-    turns = (one for own in live.turns.values() for one in own if start < one.tick <= until)
-    for turn in sorted((one for one in turns if one.before is not one.after), key=_tick):
+    group, start = run.log.group, run.log.group.first_failure or until
+    turns = (
+        turn for history in run.turns.values() for turn in history if start < turn.tick <= until
+    )
+    for turn in sorted((turn for turn in turns if turn.before is not turn.after), key=_tick):
         erased = {*turn.before.ids} - {*turn.after.ids}
-        alive = {one for one in erased if one in group.members and group.is_alive(one, turn.tick)}
-        staying = [one for one in group.failed if one in turn.after.ids]
-        if not (alive and staying and live.is_calm):
+        alive = {
+            listed
+            for listed in erased
+            if listed in group.members and group.is_alive(listed, turn.tick)
+        }
+        staying = [listed for listed in group.failed if listed in turn.after.ids]
+        if not (alive and staying and run.is_calm):
             continue
         member, failed = min(alive), min(staying, key=partial(_timestamp, turn))
-        logged = [one for one in turn.logged if isinstance(one, RemovedRecord)]
-        is_meant = any(one.member in staying for one in logged)
+        logged = [record for record in turn.logged if isinstance(record, RemovedRecord)]
+        is_meant = any(record.member in staying for record in logged)
         fresh = _timestamp(turn, member)
         is_younger = fresh > _timestamp(turn, failed) + TFAIL and fresh >= turn.tick - 2 * TFAIL
-        if is_meant or (is_younger and not has_answers(live)):
+        if is_meant or (is_younger and not has_answers(run)):
             finding = (
                 f"{turn.doing}. It erases the live peer {member}, with "
                 f"{turn.before.entry(member)}, and keeps the failed peer {failed}, with "
                 f"{turn.before.entry(failed)}."
             )
-            place = live.logger(logged[0]) if logged else live.function("tick").place
+            location = run.logger(logged[0]) if logged else run.function("tick").place
             peers = [turn.peer]
             return LossCause(
-                defects.WRONG_ERASED, finding, peers=peers, place=place, tick=turn.tick
+                defects.WRONG_ERASED, finding, peers=peers, place=location, tick=turn.tick
             )
     return None
 
 
-def misaddressed(live: LiveRun, until: int) -> LossCause | None:
+def misaddressed(run: LiveRun, until: int) -> LossCause | None:
     """Return the cause if a peer lists a nonexistent address and sends to it by tick `until`."""
-    refused = (one for one in live.refused if one.tick <= until and not one.is_too_large)
-    one = next((one for one in refused if one.target in live.view(one.tick, one.source).ids), None)
-    return _stranger(live, one.source, one.target % 2**32) if one else None
+    refused = (
+        message for message in run.refused if message.tick <= until and not message.is_too_large
+    )
+    first = next(
+        (
+            message
+            for message in refused
+            if message.target in run.view(message.tick, message.source).ids
+        ),
+        None,
+    )
+    return _stranger(run, first.source, first.target % 2**32) if first else None
 
 
 def _tick(turn: Turn) -> int:
@@ -114,41 +129,52 @@ def _timestamp(turn: Turn, member: int) -> int:
 
 
 def _unsigned(numbers: Sequence[int]) -> list[int]:
-    return [one % 2**32 for one in numbers]
+    return [number % 2**32 for number in numbers]
 
 
-def _stranger(live: LiveRun, peer: int, member: int) -> LossCause:
+def _stranger(run: LiveRun, peer: int, member: int) -> LossCause:
     """Trace the nonexistent `member` in the list of `peer` back to the turn that first added it."""
-    turn = next(one for one in live.turns[peer] if member in _unsigned(one.after.ids))
+    turn = next(turn for turn in run.turns[peer] if member in _unsigned(turn.after.ids))
     while (message := turn.handled) and member in _unsigned(message.view.ids):
-        turn = next(one for one in live.turns[message.source] if member in _unsigned(one.after.ids))
-    shown = next(one for one in turn.after.ids if one % 2**32 == member)
+        turn = next(
+            turn for turn in run.turns[message.source] if member in _unsigned(turn.after.ids)
+        )
+    shown = next(listed for listed in turn.after.ids if listed % 2**32 == member)
     added = f"{turn.doing}, and adds an entry with the id {shown}, which no peer has."
     cause = partial(LossCause, peers=[turn.peer], tick=turn.tick)
-    logged = (one for one in turn.logged if isinstance(one, JoinedRecord) and one.member == member)
-    place = next(map(live.logger, logged), "")
+    logged = (
+        record
+        for record in turn.logged
+        if isinstance(record, JoinedRecord) and record.member == member
+    )
+    location = next(map(run.logger, logged), "")
     if message is None:
-        function = live.function("tick" if turn.before.in_group else "join")
-        return cause(defects.STRANGER, added, place=place or function.place)
-    alike = [one for one in live.gossip if one.stack == message.stack and one.tick <= turn.tick + 1]
-    lacking = [one for one in alike if _left_out(live, one)]
+        function = run.function("tick" if turn.before.in_group else "join")
+        return cause(defects.STRANGER, added, place=location or function.place)
+    alike = [
+        sent for sent in run.gossip if sent.stack == message.stack and sent.tick <= turn.tick + 1
+    ]
+    lacking = [sent for sent in alike if _left_out(run, sent)]
     if 2 * len(lacking) > len(alike):
-        one = message if message in lacking else lacking[0]
+        example = message if message in lacking else lacking[0]
         finding = (
-            f"{added} At tick {one.tick} peer {one.source} knows {peer_set(_left_out(live, one))}, "
-            f"but no such id is in the {described(one)} that it sends."
+            f"{added} At tick {example.tick} peer {example.source} knows "
+            f"{peer_set(_left_out(run, example))}, but no such id is in the "
+            f"{described(example)} that it sends."
         )
-        if len(one.payload) > _WITHOUT_LIST:
-            return cause(defects.LEFT_OUT, finding, _MISREAD[::-1], place=live.writer(one))
+        if len(example.payload) > _WITHOUT_LIST:
+            return cause(defects.LEFT_OUT, finding, _MISREAD[::-1], place=run.writer(example))
     finding = (
         f"{added} The sender has no such entry, and has sent {len(message.payload)} bytes in "
-        f"{live.writer(message)}."
+        f"{run.writer(message)}."
     )
-    return cause(defects.STRANGER, finding, _MISREAD, place=place or live.function("receive").place)
+    return cause(
+        defects.STRANGER, finding, _MISREAD, place=location or run.function("receive").place
+    )
 
 
-def _left_out(live: LiveRun, message: Sent) -> set[int]:
+def _left_out(run: LiveRun, message: Sent) -> set[int]:
     """Return the members that the sender already knew, but whose ids are not in `message`."""
     before = message.origin.before.ids if message.origin and is_readable(message) else ()
-    known = {*before} & {*live.log.group.members} - {message.target}
-    return {one for one in known if not has_number(message, one)}
+    known = {*before} & {*run.log.group.members} - {message.target}
+    return {listed for listed in known if not has_number(message, listed)}

@@ -50,53 +50,61 @@ _SHORT = 10
 _ONE_ENTRY = 40
 #: How many false removals are compared to decide whether they have a common cause.
 _COMPARED = 20
+#: A member seems to gossip to a fixed set of peers if it sends more than `_FEW_MESSAGES` messages
+#: to at most `_FEW_TARGETS` different peers.
+_FEW_MESSAGES = 10
+_FEW_TARGETS = 5
+#: A peer that stores other heartbeats is not blamed for ignoring up to this many messages.
+_MAX_IGNORED_MESSAGES = 2
 
 
-def false_removal(live: LiveRun, until: int) -> LossCause | None:
+def false_removal(run: LiveRun, until: int) -> LossCause | None:
     """Return the cause of the first removal of a live member, up to and including tick `until`.
 
     Returns None if there is no such removal, if the network or an injected fault may be to blame,
     or if the cause cannot be determined.
     """
-    moment = first_given_up(live, until)
-    if moment and moment.removal and (wrong := wrong_line(live, [moment.removal])):
+    moment = first_given_up(run, until)
+    if moment and moment.removal and (wrong := wrong_line(run, [moment.removal])):
         return wrong
-    return moment and (misaddressed(live, moment.tick) or _follow(live, moment))
+    return moment and (misaddressed(run, moment.tick) or _follow(run, moment))
 
 
-def before_silence(live: LiveRun) -> LossCause | None:
+def before_silence(run: LiveRun) -> LossCause | None:
     """Return the reason why all peers stopped sending before the test's first crash.
 
     Some solutions gossip only to members that they do not suspect. If heartbeats are not stored,
     every peer ends up suspecting all others, and the group goes silent without logging a removal.
     Returns None if the group is not silent, or if the cause cannot be determined.
     """
-    end = live.log.conditions.crash_tick
-    if to_others(live, range(end - SILENCE // 2, end)) or not live.is_calm:
+    end = run.log.conditions.crash_tick
+    if to_others(run, range(end - SILENCE // 2, end)) or not run.is_calm:
         return None
-    moments = filter(None, (last_word(live, peer, end) for peer in live.log.group.members))
-    for way in (_Heartbeat(live, one) for one in sorted(moments, key=lambda one: one.tick)):
+    moments = filter(None, (last_word(run, peer, end) for peer in run.log.group.members))
+    for trace in (
+        _Heartbeat(run, moment) for moment in sorted(moments, key=lambda moment: moment.tick)
+    ):
         # Use the first peer that went silent while the member was still sending.
-        if len(way.gap) >= TFAIL and to_others(live, way.gap[AT_ONCE:], way.member):
-            return way.timestamp() or way.raised() or way.sent() or way.stored()
+        if len(trace.gap) >= TFAIL and to_others(run, trace.gap[AT_ONCE:], trace.member):
+            return trace.timestamp() or trace.raised() or trace.sent() or trace.stored()
     return None
 
 
-def _follow(live: LiveRun, moment: Moment) -> LossCause | None:
-    way = _Heartbeat(live, moment)
-    if wrong := way.listed_twice() or unanswered(way):
+def _follow(run: LiveRun, moment: Moment) -> LossCause | None:
+    trace = _Heartbeat(run, moment)
+    if wrong := trace.listed_twice() or unanswered(trace):
         return wrong
-    if not way.expires:
-        return unnoted(way) or way.without_entries()
-    if wrong := way.timestamp():
+    if not trace.expires:
+        return unnoted(trace) or trace.without_entries()
+    if wrong := trace.timestamp():
         return wrong
     # No new heartbeat could have arrived in so short a time.
-    if len(way.gap) <= AT_ONCE:
-        return way.timed_out()
-    if way.member == way.peer:
-        return way.own_entry() or way.timed_out()
-    broken = way.raised() or way.sent() or way.stored() or way.spread()
-    return broken or way.timed_out()
+    if len(trace.gap) <= AT_ONCE:
+        return trace.timed_out()
+    if trace.member == trace.peer:
+        return trace.own_entry() or trace.timed_out()
+    broken = trace.raised() or trace.sent() or trace.stored() or trace.spread()
+    return broken or trace.timed_out()
 
 
 class _Heartbeat(GivenUp):
@@ -136,10 +144,10 @@ class _Heartbeat(GivenUp):
         """
         if self.entry is None:
             return False
-        live, first = self.live, self.live.log.group.false_removals[:_COMPARED]
-        turns = ((one, turn) for one in first if (turn := live.turn_of(one)))
-        entries = ((one, turn.before.entry(one.member)) for one, turn in turns)
-        ages = [one.tick - entry.timestamp for one, entry in entries if entry]
+        run, first = self.live, self.live.log.group.false_removals[:_COMPARED]
+        turns = ((removal, turn) for removal in first if (turn := run.turn_of(removal)))
+        entries = ((removal, turn.before.entry(removal.member)) for removal, turn in turns)
+        ages = [removal.tick - entry.timestamp for removal, entry in entries if entry]
         return len(self.changes) > 1 or bool(self._renewals) or _are_alike(ages)
 
     # --- The five steps, in order -----------------------------------------------------------------
@@ -149,136 +157,166 @@ class _Heartbeat(GivenUp):
 
         The gap must be longer than `AT_ONCE` ticks.
         """
-        live, member, gap = self.live, self.member, self.gap
+        run, member, gap = self.live, self.member, self.gap
         if self._renewals or self._is_carried:
             return None
-        first, last = (live.view(tick, member) for tick in (gap[AT_ONCE], gap[-1]))
-        own, place = last.entry(member), live.function("tick").place
+        first, last = (run.view(tick, member) for tick in (gap[AT_ONCE], gap[-1]))
+        own_entry, location = last.entry(member), run.function("tick").place
         if last.heartbeat > first.heartbeat:
             # The counter does increase. But if the member gossips its list, and its own entry in
             # that list is out of date, the other peers never see the new value.
-            sent = to_others(live, gap[len(gap) // 2 :], member)
-            is_direct = any(len(one.payload) <= _ONE_ENTRY and self._carries(one) for one in sent)
-            if not own or own.heartbeat >= first.heartbeat or is_direct or not sent:
-                return None
-            seen = (
-                f"By tick {gap[-1]} peer {member} has raised its heartbeat to {last.heartbeat}, "
-                f"but its own entry in its memberList still has {own}. No peer renews an entry."
+            sent = to_others(run, gap[len(gap) // 2 :], member)
+            sends_counter = any(
+                len(message.payload) <= _ONE_ENTRY and self._carries(message) for message in sent
             )
-            return self.cause(defects.OWN_ENTRY, seen, place=place, tick=gap[-1])
+            if not own_entry or own_entry.heartbeat >= first.heartbeat or sends_counter or not sent:
+                return None
+            finding = (
+                f"By tick {gap[-1]} peer {member} has raised its heartbeat to {last.heartbeat}, "
+                f"but its own entry in its memberList still has {own_entry}. "
+                "No peer renews an entry."
+            )
+            return self.cause(defects.OWN_ENTRY, finding, place=location, tick=gap[-1])
         if counts(last, member) > counts(first, member) or len(gap) <= AT_ONCE + 1:
             return None
         # The student may keep the counter in a variable that the grader cannot see, so also look
         # for an increasing number in the bytes of the messages.
-        sent, known = to_others(live, gap[AT_ONCE:], member), counts(last, member)
-        is_read = len({one.tick for one in sent}) > AT_ONCE and all(map(is_readable, sent))
-        if (is_read and has_counter(sent) and not own) or not (known or is_read):
+        sent, heartbeats = to_others(run, gap[AT_ONCE:], member), counts(last, member)
+        can_read = len({message.tick for message in sent}) > AT_ONCE and all(map(is_readable, sent))
+        if (can_read and has_counter(sent) and not own_entry) or not (heartbeats or can_read):
             return None
-        seen = f"no number but the time rises in the messages of peer {member}"
-        if known:
-            seen = f"the heartbeat of peer {member} itself stays at {max(known)}"
-        seen, reasons = f"From tick {gap[AT_ONCE]} on {seen}, and no peer renews an entry.", []
-        if own and last.heartbeat == -1:
+        finding = f"no number but the time rises in the messages of peer {member}"
+        if heartbeats:
+            finding = f"the heartbeat of peer {member} itself stays at {max(heartbeats)}"
+        finding = f"From tick {gap[AT_ONCE]} on {finding}, and no peer renews an entry."
+        reasons = []
+        if own_entry and last.heartbeat == -1:
             # The student has removed `Member.heartbeat`, so the only counter is in the member's own
             # entry. The code that merges lists may be discarding the increment.
-            seen += storing(live)[1]
+            finding += storing(run)[1]
             reasons = ["nothing increases it", "the higher one is discarded where it is stored"]
-        return self.cause(defects.NOT_RAISED, seen, reasons, place=place, tick=gap[-1])
+        return self.cause(defects.NOT_RAISED, finding, reasons, place=location, tick=gap[-1])
 
     def sent(self) -> LossCause | None:
         """Check that the member sends messages, and that they contain its new heartbeat."""
-        live, member, gap = self.live, self.member, self.gap
-        if silent := silence(live, gap[1:], member):
+        run, member, gap = self.live, self.member, self.gap
+        if silent := silence(run, gap[1:], member):
             # A short pause between heartbeats is fine, unless the member never sends again.
-            is_due = len(gap) > _SHORT or not to_others(live, range(self.tick, live.end), member)
-            return self.preceded(silent) if is_due else None
-        if refused := refusal(live, gap, member):
+            is_too_long = len(gap) > _SHORT or not to_others(run, range(self.tick, run.end), member)
+            return self.preceded(silent) if is_too_long else None
+        if refused := refusal(run, gap, member):
             return self.preceded(refused)
         if self._renewals or self._is_carried:
             return None
-        sent = [one for one in to_others(live, gap[len(gap) // 2 :], member) if self._newer(one)]
-        if not sent or not all(is_readable(one) and not self._carries(one) for one in sent):
+        sent = [
+            message
+            for message in to_others(run, gap[len(gap) // 2 :], member)
+            if self._newer(message)
+        ]
+        if not sent or not all(
+            is_readable(message) and not self._carries(message) for message in sent
+        ):
             return None
         message = sent[-1]
-        seen = (
+        finding = (
             f"By tick {message.tick} peer {member} has raised its heartbeat to "
-            f"{max(self._newer(message))}, but that number is not in the {described(message)} "
-            "that it sends."
+            f"{max(self._newer(message))}, but that number is not in the "
+            f"{described(message)} that it sends."
         )
-        return self.cause(defects.NOT_CARRIED, seen, place=live.writer(message), tick=message.tick)
+        return self.cause(
+            defects.NOT_CARRIED, finding, place=run.writer(message), tick=message.tick
+        )
 
     def stored(self) -> LossCause | None:
         """Check that a peer which receives a newer heartbeat of the member stores it."""
-        live, member, gap = self.live, self.member, self.gap
+        run, member, gap = self.live, self.member, self.gap
         # If the peer has stored a heartbeat that is too high, all correct ones look old to it.
-        own = counts(live.view(gap[-1], member), member)
-        is_blocked = self.entry is not None and self.entry.heartbeat >= max(own, default=0) > 0
-        if is_blocked and (wrong := too_high(live, member, self.tick)):
+        actual = counts(run.view(gap[-1], member), member)
+        is_ahead = self.entry is not None and self.entry.heartbeat >= max(actual, default=0) > 0
+        if is_ahead and (wrong := too_high(run, member, self.tick)):
             return unnoted(self) or self.preceded(wrong)
-        news = self._news
+        ignored = self._news
         if any(new.heartbeat > old.heartbeat for old, new in self._renewals):
             # Storing works elsewhere, so we need stronger evidence: several messages with the
             # heartbeat, starting before TFAIL. Many correct solutions ignore later ones.
-            news = [one for one in news if self._surely_tells(one)]
-            if len(news) <= AT_ONCE or news[0].tick >= gap.start + TFAIL:
+            ignored = [message for message in ignored if self._surely_tells(message)]
+            if len(ignored) <= _MAX_IGNORED_MESSAGES or ignored[0].tick >= gap.start + TFAIL:
                 return None
-        elif not (news or self._renewals):
+        elif not (ignored or self._renewals):
             # This peer got no update, but no peer refreshes any entry. Use another receiver of the
             # member's messages as the example.
-            others = to_others(live, gap[1:], member)
-            turns = (one.turn for one in others if one.turn and one.turn.before.entry(member))
-            idle = (one for one in turns if one.before.entry(member) == one.after.entry(member))
-            news = [one.handled for one in idle if one.handled]
-        if not news:
+            others = to_others(run, gap[1:], member)
+            turns = (
+                message.turn
+                for message in others
+                if message.turn and message.turn.before.entry(member)
+            )
+            unchanged = (
+                turn for turn in turns if turn.before.entry(member) == turn.after.entry(member)
+            )
+            ignored = [turn.handled for turn in unchanged if turn.handled]
+        if not ignored:
             return None
-        message = next((one for one in news if self._carries(one)), news[0])
-        turn, (place, compared) = message.turn, storing(live)
+        message = next((message for message in ignored if self._carries(message)), ignored[0])
+        turn, (location, hint) = message.turn, storing(run)
         assert turn is not None
         whose = "its heartbeat" if message.source == member else f"its heartbeat of peer {member}"
-        had = "".join(f", sent when {whose} was {one}" for one in sorted(self._newer(message))[-1:])
-        seen = f"{turn.doing}{had}. The entry of peer {member} stays at {turn.after.entry(member)}."
-        seen += "" if self._renewals else " No peer renews an entry."
+        sent_when = "".join(
+            f", sent when {whose} was {heartbeat}"
+            for heartbeat in sorted(self._newer(message))[-1:]
+        )
+        finding = f"{turn.doing}{sent_when}. "
+        finding += f"The entry of peer {member} stays at {turn.after.entry(member)}."
+        finding += "" if self._renewals else " No peer renews an entry."
         reasons = [
             "the heartbeat is taken for an old one, or is stored in a copy or in another entry",
             "it is not read from the message, or not from where it was written",
         ]
         if not self._carries(message):
             reasons.append("it is not in the message")
-        return self.cause(defects.NOT_STORED, seen + compared, reasons, place=place, tick=turn.tick)
+        return self.cause(
+            defects.NOT_STORED, finding + hint, reasons, place=location, tick=turn.tick
+        )
 
     def spread(self) -> LossCause | None:
         """Blame gossip that is too slow, or that always goes to the same few peers.
 
         This check works by elimination, so call it only after steps 1 to 3 have passed.
         """
-        live, member, gap = self.live, self.member, self.gap
-        ever = to_others(live, range(min(_SHORT, gap.start + 1), self.tick), member)
-        targets, sent = {one.target for one in ever}, to_others(live, gap, member)
-        is_fixed = len(ever) > _SHORT and len(targets) <= TFAIL and self.peer not in targets
-        if not sent or (len(gap) <= _SHORT and not is_fixed):
+        run, member, gap = self.live, self.member, self.gap
+        earlier = to_others(run, range(min(_SHORT, gap.start + 1), self.tick), member)
+        targets, sent = {message.target for message in earlier}, to_others(run, gap, member)
+        has_fixed_targets = (
+            len(earlier) > _FEW_MESSAGES
+            and len(targets) <= _FEW_TARGETS
+            and self.peer not in targets
+        )
+        if not sent or (len(gap) <= _SHORT and not has_fixed_targets):
             return None
-        seen = (
+        finding = (
             f"Its entry has had {self.entry} since tick {gap.start}. In that time peer {member} "
             f"sends {pluralize(len(sent), 'message')}, to "
-            f"{peer_set((one.target for one in sent), 9)}."
+            f"{peer_set((message.target for message in sent), 9)}."
         )
         if late := next(filter(self._surely_tells, self._news), None):
-            seen += f" A newer heartbeat arrives only at tick {late.tick + 1}, and is not stored."
+            finding += (
+                f" A newer heartbeat arrives only at tick {late.tick + 1}, and is not stored."
+            )
         reasons = [
             "heartbeats go too seldom, or to too few peers, or always to the same ones",
             "those who get them do not pass them on, or do not store them",
             f"a timeout of {pluralize(len(gap), 'tick')} is too short for this gossip",
         ]
-        place = live.sender(sent[-1])
-        return self.cause(defects.FEW_TARGETS, seen, reasons, place=place, tick=gap[-1])
+        location = run.sender(sent[-1])
+        return self.cause(defects.FEW_TARGETS, finding, reasons, place=location, tick=gap[-1])
 
     def timed_out(self) -> LossCause:
         """Report that the entry was removed too early. This is the fallback, and never None."""
-        what = f"stored {self.entry} for it" if self.entry else "added it"
+        action = f"stored {self.entry} for it" if self.entry else "added it"
         when = (
             f"only {pluralize(len(self.gap), 'tick')} before" if self.gap else "in this very tick"
         )
-        seen = f"It has {what} {when}."
+        finding = f"It has {action} {when}."
         reasons = [
             "the age of an entry is computed or compared wrongly",
             "the timeout is too short",
@@ -287,10 +325,10 @@ class _Heartbeat(GivenUp):
             reasons = [*reasons[::-1], "heartbeats are sent too seldom for it"]
         defect = defects.TOO_SOON
         if self.turn and (message := self.turn.handled):
-            seen += f" It removes it while it handles {message.name} from peer {message.source}."
+            finding += f" It removes it while it handles {message.name} from peer {message.source}."
             reasons.insert(0, "that message is taken for a reason to remove it")
             defect = defects.REMOVED_ON_MESSAGE
-        return self.cause(defect, seen, reasons, place=self.place, tick=self.tick)
+        return self.cause(defect, finding, reasons, place=self.place, tick=self.tick)
 
     # --- Defects in the entry itself --------------------------------------------------------------
 
@@ -299,18 +337,20 @@ class _Heartbeat(GivenUp):
         if self.turn is None or self.turn.before.ids.count(self.member) < 2:
             return None
         turns = self.live.turns[self.peer]
-        turn = next(one for one in turns if one.after.ids.count(self.member) > 1)
-        seen = f"{turn.doing}, and adds a second entry of peer {self.member}."
-        place = next(map(self.live.logger, turn.logged), "") or self.live.function("receive").place
-        return self.cause(defects.LISTED_TWICE, seen, place=place, tick=turn.tick)
+        turn = next(turn for turn in turns if turn.after.ids.count(self.member) > 1)
+        finding = f"{turn.doing}, and adds a second entry of peer {self.member}."
+        location = (
+            next(map(self.live.logger, turn.logged), "") or self.live.function("receive").place
+        )
+        return self.cause(defects.LISTED_TWICE, finding, place=location, tick=turn.tick)
 
     def timestamp(self) -> LossCause | None:
         """Check that the peer stores the current time together with each new heartbeat."""
         entry, renewal, member = self.entry, self.renewal, self.member
         if entry is None or renewal is None:
             return None
-        later = [one for one in self.changes if one.tick > renewal.tick]
-        rising = [one for one in later if (new := one.after.entry(member)) and new > entry]
+        later = [turn for turn in self.changes if turn.tick > renewal.tick]
+        rising = [turn for turn in later if (new := turn.after.entry(member)) and new > entry]
         if len(rising) > 1 and len(self.gap) > AT_ONCE:
             turn = rising[-1]  # The heartbeat kept increasing, but the timestamp did not.
         elif abs(renewal.tick - entry.timestamp) > max(TFAIL, len(self.gap) - TFAIL):
@@ -318,17 +358,17 @@ class _Heartbeat(GivenUp):
         else:
             return None
         old = turn.before.entry(member)
-        seen = f"{turn.doing}, and stores {turn.after.entry(member)} for peer {member}"
-        seen += f", in place of {old}." if old else "."
-        place = storing(self.live, bool(turn.handled))[0]
-        return self.cause(defects.OLD_TIMESTAMP, seen, place=place, tick=turn.tick)
+        finding = f"{turn.doing}, and stores {turn.after.entry(member)} for peer {member}"
+        finding += f", in place of {old}." if old else "."
+        location = storing(self.live, bool(turn.handled))[0]
+        return self.cause(defects.OLD_TIMESTAMP, finding, place=location, tick=turn.tick)
 
     def own_entry(self) -> LossCause | None:
         """For a peer that removed itself, check that it had been refreshing its own entry."""
         if len(self.changes) > 1 and len(self.gap) <= _SHORT:
             return None
-        seen = f"Its own entry has had {self.entry} since tick {self.gap.start}."
-        return self.cause(defects.OWN_ENTRY, seen, place=self.place, tick=self.tick)
+        finding = f"Its own entry has had {self.entry} since tick {self.gap.start}."
+        return self.cause(defects.OWN_ENTRY, finding, place=self.place, tick=self.tick)
 
     def without_entries(self) -> LossCause | None:
         """Diagnose from the logged joins and removals when there are no usable timestamps.
@@ -336,20 +376,22 @@ class _Heartbeat(GivenUp):
         This applies to Python nodes, and to C++ that keeps its members outside `memberList`. If
         members are always removed at the same age after joining, nothing resets their timeout.
         """
-        live, member, gap, group = self.live, self.member, self.gap, self.live.log.group
+        run, member, gap, group = self.live, self.member, self.gap, self.live.log.group
         if member == self.peer or member not in group.joins.get(self.peer, ()):
             return None
         if len(gap) <= AT_ONCE:
             return self.timed_out()
         first = group.false_removals[:_COMPARED]
-        joins = ((one, group.joins.get(one.peer, {}).get(one.member)) for one in first)
-        if not _are_alike([one.tick - join.tick for one, join in joins if join]):
+        joins = (
+            (removal, group.joins.get(removal.peer, {}).get(removal.member)) for removal in first
+        )
+        if not _are_alike([removal.tick - join.tick for removal, join in joins if join]):
             return None
         if cause := self.raised() or self.sent():
             return cause
-        if not (sent := to_others(live, gap, member)):
+        if not (sent := to_others(run, gap, member)):
             return None
-        seen = (
+        finding = (
             f"That is {len(gap)} ticks after it has added it, as with the other removals, although "
             f"peer {member} sends {pluralize(len(sent), 'message')} in between."
         )
@@ -358,16 +400,20 @@ class _Heartbeat(GivenUp):
             "the heartbeat does not rise, or is not in the message",
             "the timeout is too short",
         ]
-        place = live.handler("receive", sent[-1]).place
-        return self.cause(defects.AS_IF_SILENT, seen, reasons, place=place, tick=self.tick)
+        location = run.handler("receive", sent[-1]).place
+        return self.cause(defects.AS_IF_SILENT, finding, reasons, place=location, tick=self.tick)
 
     # --- Evidence from messages -------------------------------------------------------------------
 
     @property
     def _news(self) -> list[Sent]:
         """Messages that the peer handled in the gap, from senders that knew a newer heartbeat."""
-        got = (one.handled for one in self.live.turns[self.peer] if one.tick in self.gap)
-        return [one for one in got if one and one.tick >= self.gap.start and self._newer(one)]
+        handled = (turn.handled for turn in self.live.turns[self.peer] if turn.tick in self.gap)
+        return [
+            message
+            for message in handled
+            if message and message.tick >= self.gap.start and self._newer(message)
+        ]
 
     def _newer(self, message: Sent) -> list[int]:
         """Return the member's heartbeats that the sender knew and the peer had not stored.
@@ -379,13 +425,17 @@ class _Heartbeat(GivenUp):
         known = [entry.heartbeat] if entry else []
         if message.source == self.member:
             known = counts(message.view, self.member)
-        return [one for one in known if one > (self.entry.heartbeat if self.entry else 0) + 1]
+        return [value for value in known if value > (self.entry.heartbeat if self.entry else 0) + 1]
 
     def _carries(self, message: Sent) -> bool:
         """Return whether a newer heartbeat appears in the message's bytes, perhaps by chance."""
         # The member may have incremented its heartbeat after sending it.
-        late = (0, 1) if message.source == self.member else (0,)
-        return any(has_number(message, one - by) for one in self._newer(message) for by in late)
+        offsets = (0, 1) if message.source == self.member else (0,)
+        return any(
+            has_number(message, heartbeat - offset)
+            for heartbeat in self._newer(message)
+            for offset in offsets
+        )
 
     def _surely_tells(self, message: Sent) -> bool:
         """Return whether `message` has a newer heartbeat, and is from the member or has its id."""
@@ -398,14 +448,16 @@ class _Heartbeat(GivenUp):
 
         This can happen when the member is added again. It proves that steps 1 and 2 work.
         """
-        live, member = self.live, self.member
-        least = (self.entry.heartbeat if self.entry else 0) + TFAIL
-        others = (peer for peer in live.log.group.members if peer != member)
-        turns = (turn for peer in others for turn in live.changes(peer, member))
-        return any((new := one.after.entry(member)) and new.heartbeat > least for one in turns)
+        run, member = self.live, self.member
+        threshold = (self.entry.heartbeat if self.entry else 0) + TFAIL
+        others = (peer for peer in run.log.group.members if peer != member)
+        turns = (turn for peer in others for turn in run.changes(peer, member))
+        return any(
+            (new := turn.after.entry(member)) and new.heartbeat > threshold for turn in turns
+        )
 
 
 def _are_alike(ages: Sequence[int]) -> bool:
     """Return whether nearly all `ages` are within one tick of their median (False if empty)."""
-    usual = median_low(ages or [0])
-    return nearly_all([age for age in ages if abs(age - usual) <= 1], ages)
+    median = median_low(ages or [0])
+    return nearly_all([age for age in ages if abs(age - median) <= 1], ages)

@@ -21,47 +21,56 @@ _COUNTED = 1 << 16
 _ADDRESSES = range(1 << 22, 1 << 47)
 
 
-def refusal(live: LiveRun, ticks: range, source: int | None = None) -> LossCause | None:
+def refusal(run: LiveRun, ticks: range, source: int | None = None) -> LossCause | None:
     """Return the cause for the first message that the network rejected in `ticks`, or None.
 
     If `source` is given, only that peer's messages are considered.
     """
-    found = (one for one in live.refused if one.tick in ticks and source in (None, one.source))
-    return next((_refused(live, one) for one in found), None)
+    found = (
+        refused
+        for refused in run.refused
+        if refused.tick in ticks and source in (None, refused.source)
+    )
+    return next((_refused(run, refused) for refused in found), None)
 
 
-def refusal_in(live: LiveRun, turn: Turn) -> LossCause | None:
+def refusal_in(run: LiveRun, turn: Turn) -> LossCause | None:
     """Return the cause for the first message of `turn` that the network rejected, or None."""
-    return next((_refused(live, one) for one in live.refused if one.origin is turn), None)
+    return next((_refused(run, refused) for refused in run.refused if refused.origin is turn), None)
 
 
-def _refused(live: LiveRun, one: Refused) -> LossCause:
-    what = f"to the address {one.target}, which no peer has"
-    if one.is_too_large:
-        what = f"of {one.size:,} bytes, where up to {MAX_PAYLOAD:,} are allowed"
-    finding = f"At tick {one.tick} peer {one.source} sends a message {what}, so it never arrives."
-    place = live.sender(one)
-    return LossCause(defects.REFUSED, finding, peers=[one.source], place=place, tick=one.tick)
+def _refused(run: LiveRun, refused: Refused) -> LossCause:
+    problem = f"to the address {refused.target}, which no peer has"
+    if refused.is_too_large:
+        problem = f"of {refused.size:,} bytes, where up to {MAX_PAYLOAD:,} are allowed"
+    finding = f"At tick {refused.tick} peer {refused.source} sends a message {problem}"
+    finding += ", so it never arrives."
+    location = run.sender(refused)
+    return LossCause(
+        defects.REFUSED, finding, peers=[refused.source], place=location, tick=refused.tick
+    )
 
 
-def to_others(live: LiveRun, ticks: range, source: int | None = None) -> Sequence[Sent]:
+def to_others(run: LiveRun, ticks: range, source: int | None = None) -> Sequence[Sent]:
     """Return the membership messages sent in `ticks`, except those that peers send to themselves.
 
     If `source` is given, only that peer's messages are returned.
     """
     return [
-        one
-        for one in live.of_membership
-        if one.tick in ticks and one.source != one.target and source in (None, one.source)
+        message
+        for message in run.of_membership
+        if message.tick in ticks
+        and message.source != message.target
+        and source in (None, message.source)
     ]
 
 
-def has_answers(live: LiveRun) -> bool:
+def has_answers(run: LiveRun) -> bool:
     """Return whether the student's protocol has a message kind that answers a ping, such as ACK.
 
     A kind named "ping" proves nothing, since many students use that name for a plain heartbeat.
     """
-    return any(map(_ANSWER.search, live.code.kinds[0]))
+    return any(map(_ANSWER.search, run.code.kinds[0]))
 
 
 def has_number(message: Sent, number: int) -> bool:
@@ -82,9 +91,12 @@ def is_readable(message: Sent) -> bool:
     payload = message.payload
     if len(payload) > _WITH_POINTER or payload.rstrip(b"\0").decode("latin-1").isprintable():
         return bool(payload)
-    words = (int.from_bytes(payload[at : at + 8], "little") for at in range(len(payload) - 7))
+    words = (
+        int.from_bytes(payload[offset : offset + 8], "little") for offset in range(len(payload) - 7)
+    )
+    # A pointer is aligned to 8 bytes, and its two lowest bytes are rarely zero.
     return not any(
-        one in _ADDRESSES and one % 8 == 0 and one & 0xFF and one & 0xFF00 for one in words
+        word in _ADDRESSES and word % 8 == 0 and word & 0xFF and word & 0xFF00 for word in words
     )
 
 
@@ -93,7 +105,7 @@ def has_counter(messages: Sequence[Sent]) -> bool:
 
     A field that equals the tick of the last message is taken for a timestamp and ignored.
     """
-    by_tick = [*{one.tick: one.payload for one in messages}.values()]
+    by_tick = [*{message.tick: message.payload for message in messages}.values()]
     chosen = by_tick[0], by_tick[len(by_tick) // 2], by_tick[-1]
     return any(
         a < b < c < _COUNTED and c % 256 and c != messages[-1].tick
@@ -103,7 +115,9 @@ def has_counter(messages: Sequence[Sent]) -> bool:
 
 
 def _words(payload: bytes) -> list[int]:
-    return [int.from_bytes(payload[at : at + 4], "little") for at in range(len(payload) - 3)]
+    return [
+        int.from_bytes(payload[offset : offset + 4], "little") for offset in range(len(payload) - 3)
+    ]
 
 
 def _digits(payload: bytes) -> list[int]:

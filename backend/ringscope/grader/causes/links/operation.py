@@ -13,11 +13,11 @@ from ringscope.grader.logs.course_log import LoggedRequest
 _FOLLOWED = 5
 
 
-def operation(lost: LostCheck, live: LiveRun) -> Iterator[LossCause]:
+def operation(lost: LostCheck, run: LiveRun) -> Iterator[LossCause]:
     """Detect the first step that fails between a client's call and the logging of its result."""
-    wrong = [one for one, _ in lost.requests if _is_miscounted(lost, one)]
-    ways = filter(None, (Journey.of(live, one) for one in wrong[:_FOLLOWED]))
-    if cause := next(filter(None, map(_broken_link, ways)), None):
+    wrong = [request for request, _ in lost.requests if _is_miscounted(lost, request)]
+    traces = filter(None, (Journey.of(run, request) for request in wrong[:_FOLLOWED]))
+    if cause := next(filter(None, map(_broken_link, traces)), None):
         yield cause
 
 
@@ -25,15 +25,15 @@ def _is_miscounted(lost: LostCheck, request: LoggedRequest) -> bool:
     """Return whether `request` may be one of the requests for which the check lost points."""
     if lost.log.test in ("read", "update"):
         return True
-    lines = sum(lost.is_counted(request, one) for one in (*request.replies, *request.results))
+    lines = sum(lost.is_counted(request, line) for line in (*request.replies, *request.results))
     return lines != (0 if request.key == INVALID_KEY and lost.part == "1" else RESULT_LINES)
 
 
-def _broken_link(way: Journey) -> LossCause | None:
-    if (cause := placement.sent(way)) or not way.requests:
+def _broken_link(trace: Journey) -> LossCause | None:
+    if (cause := placement.sent(trace)) or not trace.requests:
         return cause
-    if cause := replicas.taken(way) or replicas.stored(way) or replicas.logged(way):
+    if cause := replicas.taken(trace) or replicas.stored(trace) or replicas.logged(trace):
         return cause
-    return (
-        None if coordinator.is_settled(way) else replicas.answered(way) or coordinator.counted(way)
-    )
+    if coordinator.is_settled(trace):
+        return None
+    return replicas.answered(trace) or coordinator.counted(trace)

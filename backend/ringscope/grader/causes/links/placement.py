@@ -18,144 +18,149 @@ from ringscope.phrasing import join_words, peer_set, pluralize
 _NOTICE = 49
 
 
-def sent(way: Journey) -> LossCause | None:
+def sent(trace: Journey) -> LossCause | None:
     """Return the cause if the operation is not sent to its key's replicas, or is sent wrongly."""
-    live, copies = way.live, way.live.log.copies
-    if not way.requests:
-        return _unsent(way)
-    cause = partial(LossCause, peers=[way.coordinator], tick=way.tick)
-    place = live.sender(way.requests[0])
+    run, copies = trace.live, trace.live.log.copies
+    if not trace.requests:
+        return _unsent(trace)
+    cause = partial(LossCause, peers=[trace.coordinator], tick=trace.tick)
+    location = run.sender(trace.requests[0])
     sends = (
-        f"At tick {way.tick} peer {way.coordinator} sends {way.name} to "
-        f"{'peers' if len(way.asked) > 1 else 'peer'} {join_words(way.asked, 6)}"
+        f"At tick {trace.tick} peer {trace.coordinator} sends {trace.name} to "
+        f"{'peers' if len(trace.asked) > 1 else 'peer'} {join_words(trace.asked, 6)}"
     )
-    serving = {one.peer for one in way.request.replies}
-    if len({*way.asked}) != copies != len(serving) or len(way.asked) > len({*way.asked}):
+    serving = {reply.peer for reply in trace.request.replies}
+    if len({*trace.asked}) != copies != len(serving) or len(trace.asked) > len({*trace.asked}):
         finding = f"{sends}, and a key has {copies} different replicas."
-        ring = live.ring(way.tick, way.coordinator)
+        ring = run.ring(trace.tick, trace.coordinator)
         if ring and len({*ring}) < len(ring):
             finding += f" Its ring is {_order(ring)}."
-            place = live.function("ring").place
-        return refusal(live, range(way.tick, way.tick + 1), way.coordinator) or cause(
-            defects.WRONG_TARGETS, finding, place=place
+            location = run.function("ring").place
+        return refusal(run, range(trace.tick, trace.tick + 1), trace.coordinator) or cause(
+            defects.WRONG_TARGETS, finding, place=location
         )
-    if wrong := _wrong_content(way):
-        return cause(defects.WRONG_REQUEST, f"{sends}, but {wrong}.", place=place)
-    group = live.log.group
-    for failed in (one for one in way.asked if not group.is_alive(one, way.tick - _NOTICE + 1)):
-        return stale_ring(live, way.coordinator, failed, way.tick, f"{sends}.")
-    return _elsewhere(way, sends)
+    if wrong := _wrong_content(trace):
+        return cause(defects.WRONG_REQUEST, f"{sends}, but {wrong}.", place=location)
+    group = run.log.group
+    for failed in (
+        peer for peer in trace.asked if not group.is_alive(peer, trace.tick - _NOTICE + 1)
+    ):
+        return stale_ring(run, trace.coordinator, failed, trace.tick, f"{sends}.")
+    return _elsewhere(trace, sends)
 
 
-def _unsent(way: Journey) -> LossCause | None:
-    live, peer, tick = way.live, way.coordinator, way.tick
-    if refused := refusal(live, range(tick, tick + 1), peer):
+def _unsent(trace: Journey) -> LossCause | None:
+    run, peer, tick = trace.live, trace.coordinator, trace.tick
+    if refused := refusal(run, range(tick, tick + 1), peer):
         return refused
-    if any(one.source == peer and one.tick in (tick, tick + 1) for one in live.of_store):
+    if any(message.source == peer and message.tick in (tick, tick + 1) for message in run.of_store):
         return None  # The peer sends from a queue, so we cannot match messages to operations.
-    view, ring, function = live.view(tick, peer), live.ring(tick, peer), live.function(way.kind)
+    view, ring, function = run.view(tick, peer), run.ring(tick, peer), run.function(trace.kind)
     cause = partial(LossCause, peers=[peer], tick=tick)
     others = len({*view.ids} - {peer})
-    if view is not UNSEEN and (others < live.log.copies - 1 or not view.in_group):
+    if view is not UNSEEN and (others < run.log.copies - 1 or not view.in_group):
         finding = (
             f"At tick {tick} peer {peer} has {pluralize(others, 'other peer')} in its memberList"
             f"{'' if view.in_group else ', and inGroup is false'}, so it has no ring."
         )
-        found = not_joined(live.with_mp1) or false_removal(live.with_mp1, tick)
+        found = not_joined(run.with_mp1) or false_removal(run.with_mp1, tick)
         return _of_mp1(
-            found or cause(defects.NO_MEMBERS, finding, place=live.function("receive").place)
+            found or cause(defects.NO_MEMBERS, finding, place=run.function("receive").place)
         )
-    is_blank = way.kind == "create" and not (live.of_store or live.copies)
-    if ring is not None and len(ring) < live.log.copies:
+    is_blank = trace.kind == "create" and not (run.of_store or run.copies)
+    if ring is not None and len(ring) < run.log.copies:
         is_blank = is_blank and function.is_empty
         return cause(
             defects.FIRST_RING if is_blank else defects.EMPTY_RING,
             f"At tick {tick} peer {peer} has {len(view.ids)} members in its memberList, but "
-            f"{len(ring)} in its ring, so {way.name} has no replicas to go to.",
-            place=live.function("ring").place,
+            f"{len(ring)} in its ring, so {trace.name} has no replicas to go to.",
+            place=run.function("ring").place,
             kind="start" if is_blank else "",
         )
     return cause(
-        defects.FIRST_REQUEST if is_blank else defects.not_sent(way.kind),
-        f"Peer {peer} gets {way.name} at tick {tick}, and {function.name} sends nothing.",
+        defects.FIRST_REQUEST if is_blank else defects.not_sent(trace.kind),
+        f"Peer {peer} gets {trace.name} at tick {tick}, and {function.name} sends nothing.",
         place=function.place,
         kind="start" if is_blank else "",
     )
 
 
-def _wrong_content(way: Journey) -> str:
+def _wrong_content(trace: Journey) -> str:
     """Describe how the first request's kind, key or value differs from the client's operation.
 
     Returns "" if no difference is found. Key and value are checked only in the course's format.
     """
-    message, fields = way.requests[0], way.live.fields_of(way.requests[0])
-    if message.kind in {one.upper() for one in STORE_TESTS if one != way.kind}:
+    message, fields = trace.requests[0], trace.live.fields_of(trace.requests[0])
+    if message.kind in {kind.upper() for kind in STORE_TESTS if kind != trace.kind}:
         return f"as {message.kind}"
-    if way.key not in fields.get("key", way.key):
+    if trace.key not in fields.get("key", trace.key):
         return f"with the key {fields['key']!r}"
-    if (value := way.operation.value or "") not in fields.get("value", value):
+    if (value := trace.operation.value or "") not in fields.get("value", value):
         return f"with the value {fields['value']!r}, and not {value!r}"
     return ""
 
 
-def _elsewhere(way: Journey, sends: str) -> LossCause | None:
+def _elsewhere(trace: Journey, sends: str) -> LossCause | None:
     """Return the cause if the operation goes to different peers than the create of its key did.
 
     `sends` is the start of the finding, which says where the operation went.
     """
-    live, creation, group = way.live, way.creation, way.live.log.group
+    run, creation, group = trace.live, trace.creation, trace.live.log.group
     if creation is None:
         return None
     # The create test may have missed this, because it only counts lines.
-    if len({*creation.asked}) != live.log.copies:
-        return sent(creation) if {*way.asked} - {*creation.asked} else None
-    if {one for one in creation.asked if group.is_alive(one, way.tick)} <= {*way.asked}:
+    if len({*creation.asked}) != run.log.copies:
+        return sent(creation) if {*trace.asked} - {*creation.asked} else None
+    if {peer for peer in creation.asked if group.is_alive(peer, trace.tick)} <= {*trace.asked}:
         return None
-    if removed := group.false_removals and false_removal(live.with_mp1, way.tick):
+    if removed := group.false_removals and false_removal(run.with_mp1, trace.tick):
         return _of_mp1(removed)
     finding = (
         f"{sends}, but peer {creation.coordinator} has sent its create to "
         f"{peer_set(creation.asked)} at tick {creation.tick}."
     )
-    own, other = (live.ring(one.tick, one.coordinator) for one in (way, creation))
-    place = live.sender(way.requests[0])
-    if own and other:
-        mine, its = (
-            [one for one in ring if group.is_alive(one, way.tick)] for ring in (own, other)
-        )
-        if mine == its:
+    ring, create_ring = (
+        run.ring(operation.tick, operation.coordinator) for operation in (trace, creation)
+    )
+    location = run.sender(trace.requests[0])
+    if ring and create_ring:
+        alive = [peer for peer in ring if group.is_alive(peer, trace.tick)]
+        create_alive = [peer for peer in create_ring if group.is_alive(peer, trace.tick)]
+        if alive == create_alive:
             finding += " Their rings have the same order."
         else:
-            finding += f" Their rings are {_order(own)}, and {_order(other)}."
-            finding += f" Peer {way.coordinator} is not in its own." * (way.coordinator not in own)
-            place = live.function("ring").place
+            finding += f" Their rings are {_order(ring)}, and {_order(create_ring)}."
+            finding += f" Peer {trace.coordinator} is not in its own." * (
+                trace.coordinator not in ring
+            )
+            location = run.function("ring").place
     return LossCause(
-        defects.DIFFERENT_RINGS, finding, peers=[way.coordinator], place=place, tick=way.tick
+        defects.DIFFERENT_RINGS, finding, peers=[trace.coordinator], place=location, tick=trace.tick
     )
 
 
-def stale_ring(live: LiveRun, peer: int, failed: int, tick: int, seen: str) -> LossCause | None:
+def stale_ring(run: LiveRun, peer: int, failed: int, tick: int, symptom: str) -> LossCause | None:
     """Return why `peer` still treats the crashed peer `failed` as a replica at `tick`.
 
     `symptom` is a sentence for the start of the finding. Returns None if member lists are not
     visible in this run.
     """
-    since = f"{seen} Peer {failed} has failed at tick {live.log.group.failed[failed].tick}"
+    since = f"{symptom} Peer {failed} has failed at tick {run.log.group.failed[failed].tick}"
     cause = partial(LossCause, peers=[peer], tick=tick)
-    if failed in live.view(tick - 1, peer).ids:
+    if failed in run.view(tick - 1, peer).ids:
         finding = f"{since}, and is still in the memberList of peer {peer}."
-        if failed in live.view(live.end, peer).ids and (
-            found := follow_removal(live.with_mp1, peer, failed)
+        if failed in run.view(run.end, peer).ids and (
+            found := follow_removal(run.with_mp1, peer, failed)
         ):
             return _of_mp1(found)
-        return _of_mp1(cause(defects.REMOVED_LATE, finding, place=live.function("tick").place))
-    if not live.shows_lists:
+        return _of_mp1(cause(defects.REMOVED_LATE, finding, place=run.function("tick").place))
+    if not run.shows_lists:
         return None
     task, finding = "ring", f"{since}. The memberList of peer {peer} no longer has it"
-    if (ring := live.ring(tick, peer)) is not None:
+    if (ring := run.ring(tick, peer)) is not None:
         finding += ", but its ring does" if failed in ring else ", nor has its ring"
         task = "ring" if failed in ring else "place"
-    return cause(defects.STALE_RING, f"{finding}.", place=live.function(task).place)
+    return cause(defects.STALE_RING, f"{finding}.", place=run.function(task).place)
 
 
 def _of_mp1(cause: LossCause) -> LossCause:

@@ -13,44 +13,44 @@ from ringscope.phrasing import peer_set
 _PING = re.compile(r"(?i)P[IY]*NG|PROBE")
 
 
-def unanswered(way: GivenUp) -> LossCause | None:
+def unanswered(trace: GivenUp) -> LossCause | None:
     """Return the cause if the removed member handled the peer's last ping but did not answer it."""
-    if not (ping := next(reversed(_pings(way)), None)) or not (turn := ping.turn):
+    if not (ping := next(reversed(_pings(trace)), None)) or not (turn := ping.turn):
         return None
-    if any(one.target == way.peer for one in turn.sent):
+    if any(sent.target == trace.peer for sent in turn.sent):
         return None
-    if refused := refusal_in(way.live, turn):
-        return way.preceded(refused)
-    to, place = "nothing", way.live.function("receive").place
+    if refused := refusal_in(trace.live, turn):
+        return trace.preceded(refused)
+    to, location = "nothing", trace.live.function("receive").place
     if turn.sent:
-        to = f"{turn.sent[0].name} only to {peer_set(one.target for one in turn.sent)}"
-        place = way.live.sender(turn.sent[0])
-    return way.cause(
-        defects.NO_ACK, f"{_sends(ping)}, which then sends {to}.", place=place, tick=turn.tick
+        to = f"{turn.sent[0].name} only to {peer_set(sent.target for sent in turn.sent)}"
+        location = trace.live.sender(turn.sent[0])
+    return trace.cause(
+        defects.NO_ACK, f"{_sends(ping)}, which then sends {to}.", place=location, tick=turn.tick
     )
 
 
-def unnoted(way: GivenUp) -> LossCause | None:
+def unnoted(trace: GivenUp) -> LossCause | None:
     """Return the cause if the peer removes a member that answered its ping, or had no time to."""
-    pings = [one for one in _pings(way) if one.tick >= way.gap.start]
-    answers = ((ping, one) for ping in reversed(pings) if ping.turn for one in ping.turn.sent)
+    pings = [ping for ping in _pings(trace) if ping.tick >= trace.gap.start]
+    answers = ((ping, sent) for ping in reversed(pings) if ping.turn for sent in ping.turn.sent)
     for ping, answer in answers:
-        if answer.target == way.peer and answer.turn and answer.arrival <= way.tick:
-            seen = f"{_sends(ping)}, and gets {answer.name} back at tick {answer.arrival}."
+        if answer.target == trace.peer and answer.turn and answer.arrival <= trace.tick:
+            finding = f"{_sends(ping)}, and gets {answer.name} back at tick {answer.arrival}."
             reasons = ["the answer is not recognised, or not noted", "the timeout ignores it"]
-            place, tick = way.live.function("receive").place, answer.arrival
-            return way.cause(defects.AS_IF_SILENT, seen, reasons, place=place, tick=tick)
-    if not pings or way.tick >= pings[0].tick + 2:
+            location, tick = trace.live.function("receive").place, answer.arrival
+            return trace.cause(defects.AS_IF_SILENT, finding, reasons, place=location, tick=tick)
+    if not pings or trace.tick >= pings[0].tick + 2:
         return None
-    seen = f"{_sends(pings[0])}, and does not wait for the answer, which takes two ticks."
-    return way.cause(defects.TOO_SOON, seen, place=way.place, tick=way.tick)
+    finding = f"{_sends(pings[0])}, and does not wait for the answer, which takes two ticks."
+    return trace.cause(defects.TOO_SOON, finding, place=trace.place, tick=trace.tick)
 
 
-def _pings(way: GivenUp) -> list[Sent]:
+def _pings(trace: GivenUp) -> list[Sent]:
     """Return the peer's earlier pings to the member, except those sent in response to a message."""
-    own = to_others(way.live, range(way.tick), way.peer) if has_answers(way.live) else ()
-    pings = (one for one in own if _PING.search(one.kind) and one.target == way.member)
-    return [one for one in pings if one.origin and not one.origin.handled]
+    sent = to_others(trace.live, range(trace.tick), trace.peer) if has_answers(trace.live) else ()
+    pings = (ping for ping in sent if _PING.search(ping.kind) and ping.target == trace.member)
+    return [ping for ping in pings if ping.origin and not ping.origin.handled]
 
 
 def _sends(ping: Sent) -> str:

@@ -9,65 +9,70 @@ from ringscope.grader.causes.links.placement import stale_ring
 from ringscope.grader.causes.lost_check import LossCause
 from ringscope.phrasing import peer_set
 
+#: A failed peer should have left the ring after this many ticks.
+_RING_UPDATE_TICKS = 40
 
-def repaired(way: Journey, peer: int, lacks: str) -> LossCause | None:
+
+def repaired(trace: Journey, peer: int, lacks: str) -> LossCause | None:
     """Return why the replica `peer` does not have the operation's key, or None if unknown.
 
     `lacks` is a sentence about the missing key, with which the finding starts.
     """
-    live, group, function = way.live, way.live.log.group, way.live.function("stabilise")
-    cause = partial(LossCause, peers=[peer], place=function.place, tick=way.tick + 1)
-    own = [one for one in live.copies if (one.peer, one.key) == (peer, way.key)]
-    if own := [one for one in own if one.tick <= way.tick]:
-        finding = f"{lacks} It has had it, and has erased it at tick {own[-1].tick}."
-        return cause(defects.COPY_ERASED, finding, tick=own[-1].tick)
-    if (since := group.first_failure) is None or since >= way.tick:
-        return cause(defects.KEY_MISSING, lacks, place=live.function("serve").place)
-    ticks, alive = (
-        range(since + 1, way.tick),
-        (p for p in group.members if group.is_alive(p, way.tick)),
-    )
-    holders = [one for one in alive if way.value_at(one, way.tick) is not None]
-    of_clients = {one.transaction for one in live.operations}
-    sent = [one for one in live.of_store if one.tick in ticks and one.transaction not in of_clients]
-    if refused := refusal(live, ticks):
+    run, group, function = trace.live, trace.live.log.group, trace.live.function("stabilise")
+    cause = partial(LossCause, peers=[peer], place=function.place, tick=trace.tick + 1)
+    changes = [copy for copy in run.copies if (copy.peer, copy.key) == (peer, trace.key)]
+    if changes := [copy for copy in changes if copy.tick <= trace.tick]:
+        finding = f"{lacks} It has had it, and has erased it at tick {changes[-1].tick}."
+        return cause(defects.COPY_ERASED, finding, tick=changes[-1].tick)
+    if (since := group.first_failure) is None or since >= trace.tick:
+        return cause(defects.KEY_MISSING, lacks, place=run.function("serve").place)
+    ticks = range(since + 1, trace.tick)
+    alive = (member for member in group.members if group.is_alive(member, trace.tick))
+    holders = [member for member in alive if trace.value_at(member, trace.tick) is not None]
+    of_clients = {operation.transaction for operation in run.operations}
+    sent = [
+        message
+        for message in run.of_store
+        if message.tick in ticks and message.transaction not in of_clients
+    ]
+    if refused := refusal(run, ticks):
         return refused
-    copies = [one for one in sent if way.key.encode() in one.payload]
-    if given := next((one for one in copies if one.target == peer), None):
+    copies = [message for message in sent if trace.key.encode() in message.payload]
+    if given := next((message for message in copies if message.target == peer), None):
         finding = (
             f"{lacks} It has got {given.name} with that key from peer {given.source} at tick "
-            f"{given.arrival} (sent in {live.sender(given)}), and has not stored it."
+            f"{given.arrival} (sent in {run.sender(given)}), and has not stored it."
         )
-        place = live.function("serve").place
-        return cause(defects.COPY_NOT_KEPT, finding, place=place, tick=given.arrival)
+        location = run.function("serve").place
+        return cause(defects.COPY_NOT_KEPT, finding, place=location, tick=given.arrival)
     if copies:
         finding = (
             f"{lacks} Since the failure at tick {since}, the key has been sent only to "
-            f"{peer_set(one.target for one in copies)}."
+            f"{peer_set(message.target for message in copies)}."
         )
-        return cause(defects.COPIES_ASTRAY, finding, place=live.sender(copies[-1]))
+        return cause(defects.COPIES_ASTRAY, finding, place=run.sender(copies[-1]))
     for holder in holders:
-        ring = live.ring(way.tick - 1, holder) or ()
-        if failed := [
-            one for one in ring if one in group.failed and not group.is_alive(one, way.tick - 40)
-        ]:
-            return stale_ring(live, holder, failed[0], way.tick, f"{lacks} Peer {holder} has it.")
+        ring = run.ring(trace.tick - 1, holder) or ()
+        deadline = trace.tick - _RING_UPDATE_TICKS
+        crashed = (member for member in ring if member in group.failed)
+        if failed := [member for member in crashed if not group.is_alive(member, deadline)]:
+            return stale_ring(run, holder, failed[0], trace.tick, f"{lacks} Peer {holder} has it.")
     if not all(map(is_readable, sent)):
         return cause(
             defects.KEY_MISSING, f"{lacks} It has stored no copy since the failure at tick {since}."
         )
-    what = "the store has sent nothing but for clients"
+    observation = "the store has sent nothing but for clients"
     if sent:
-        what = "no message but for clients has had that key in its bytes"
-    has = f" Only {peer_set(holders)} still {'has' if len(holders) == 1 else 'have'} it." * bool(
-        holders
-    )
+        observation = "no message but for clients has had that key in its bytes"
+    has = ""
+    if holders:
+        has = f" Only {peer_set(holders)} still {'has' if len(holders) == 1 else 'have'} it."
     when = "for every change of the ring" if sent else "when the ring changes"
     reasons = [
         f"{function.name} is not called {when}",
         "it does not find that this key needs a new replica",
     ]
-    finding = f"{lacks}{has} Since the failure at tick {since}, {what}."
+    finding = f"{lacks}{has} Since the failure at tick {since}, {observation}."
     if function.is_empty:
         finding, reasons = f"{finding} {function.name} is empty.", []
     return cause(defects.NOT_REPLACED, finding, reasons, peers=holders or [peer])

@@ -12,191 +12,201 @@ from ringscope.grader.logs.records import ResultRecord, quote_line
 from ringscope.phrasing import peer_set
 
 
-def taken(way: Journey) -> LossCause | None:
+def taken(trace: Journey) -> LossCause | None:
     """Return the cause if a replica leaves the request in its queue but handles other messages."""
-    live = way.live
-    for request in (one for one in way.reached if one.turn is None):
-        if any(one.turn for one in live.of_store if one.target == request.target):
-            finding = f"{_gets(way, request)}, and leaves it in its queue for a later tick."
-            return _at(request, defects.LATE_REPLIES, finding, place=live.function("serve").place)
+    run = trace.live
+    for request in (request for request in trace.reached if request.turn is None):
+        if any(message.turn for message in run.of_store if message.target == request.target):
+            finding = f"{_gets(trace, request)}, and leaves it in its queue for a later tick."
+            return _at(request, defects.LATE_REPLIES, finding, place=run.function("serve").place)
     return None
 
 
-def stored(way: Journey) -> LossCause | None:
+def stored(trace: Journey) -> LossCause | None:
     """Return the cause if a replica ignores the request, lacks the key or stores a wrong value."""
-    live = way.live
-    for request in way.reached:
-        peer, lines = request.target, way.lines_of(request.target)
-        is_kept = way.value_at(peer, way.tick + 1) is not None
-        if not (lines or way.replies or (is_kept and way.kind == "create")):
-            if not live.has_introducer:
+    run = trace.live
+    for request in trace.reached:
+        peer, lines = request.target, trace.lines_of(request.target)
+        is_kept = trace.value_at(peer, trace.tick + 1) is not None
+        if not (lines or trace.replies or (is_kept and trace.kind == "create")):
+            if not run.has_introducer:
                 return None  # A Python node's log has no line for a replica that has not answered.
-            finding = f"{_gets(way, request)}, and neither logs nor sends anything."
-            place = live.handler("serve", request).place
-            return _at(request, defects.not_handled(way.kind), finding, place=place)
-        if spoilt := _spoilt(way, request):
+            finding = f"{_gets(trace, request)}, and neither logs nor sends anything."
+            location = run.handler("serve", request).place
+            return _at(request, defects.not_handled(trace.kind), finding, place=location)
+        if spoilt := _spoilt(trace, request):
             return spoilt
-        if any(one.ok for one in lines) or not way.should_succeed:
+        if any(line.ok for line in lines) or not trace.should_succeed:
             continue
-        if way.kind == "create" and not (is_kept or live.has_introducer):
-            finding = f"{_gets(way, request)}, and does not have the key afterwards."
-            return _at(
-                request, defects.NOT_KEPT, finding, place=live.handler("keep", request).place
-            )
-        if way.kind != "create" and way.value_at(peer, way.tick) is None and (lines or live.copies):
-            return _lacking(way, request)
+        if trace.kind == "create" and not (is_kept or run.has_introducer):
+            finding = f"{_gets(trace, request)}, and does not have the key afterwards."
+            return _at(request, defects.NOT_KEPT, finding, place=run.handler("keep", request).place)
+        if (
+            trace.kind != "create"
+            and trace.value_at(peer, trace.tick) is None
+            and (lines or run.copies)
+        ):
+            return _lacking(trace, request)
     return None
 
 
-def _spoilt(way: Journey, request: Sent) -> LossCause | None:
+def _spoilt(trace: Journey, request: Sent) -> LossCause | None:
     """Return the cause if the request's target stores a different value than was created."""
-    peer, value = request.target, way.creation and way.creation.operation.value
-    held = way.value_at(peer, way.tick)
+    peer, value = request.target, trace.creation and trace.creation.operation.value
+    held = trace.value_at(peer, trace.tick)
     # An update may rightly have replaced the value. An empty value is always wrong, because the
     # course's hash table treats it as a missing key.
-    if not value or held is None or value in held or (way.kind != "read" and held):
+    if not value or held is None or value in held or (trace.kind != "read" and held):
         return None
-    copies = (one for one in way.live.copies if (one.peer, one.key) == (peer, way.key))
-    tick = max(one.tick for one in copies if one.tick <= way.tick)
+    copies = (copy for copy in trace.live.copies if (copy.peer, copy.key) == (peer, trace.key))
+    tick = max(copy.tick for copy in copies if copy.tick <= trace.tick)
     finding = (
-        f"{_gets(way, request)}. At tick {tick} it has stored {held!r} for that key, whose value "
+        f"{_gets(trace, request)}. At tick {tick} it has stored {held!r} for that key, whose value "
         f"is {value!r}."
     )
-    is_repair = tick > (way.live.log.group.first_failure or way.tick)
+    is_repair = tick > (trace.live.log.group.first_failure or trace.tick)
     defect, task = (defects.COPY_SPOILT, "stabilise") if is_repair else (defects.WRONG_COPY, "keep")
-    got = (one for one in way.live.of_store if (one.target, one.arrival) == (peer, tick))
-    if given := next((one for one in got if way.key.encode() in one.payload), None):
-        has_value, sender = value.encode() in given.payload, way.live.sender(given)
+    got = (
+        message
+        for message in trace.live.of_store
+        if (message.target, message.arrival) == (peer, tick)
+    )
+    if given := next((message for message in got if trace.key.encode() in message.payload), None):
+        has_value, sender = value.encode() in given.payload, trace.live.sender(given)
         having = "with" if has_value else "without"
         finding += f" In that tick it gets {given.name} {having} that value ({sender})."
         task = "serve" if given.kind == "READ" else "keep" if has_value else task
-    return LossCause(defect, finding, peers=[peer], place=way.live.function(task).place, tick=tick)
-
-
-def _lacking(way: Journey, request: Sent) -> LossCause | None:
-    live, peer, creation = way.live, request.target, way.creation
-    lacks = f"{_gets(way, request)}, and its {live.names.store} does not have that key."
-    if not live.copies:  # The student may keep the keys outside the hash table.
-        lacks = f"{_gets(way, request)}, and logs a fail."
-    given = next(
-        (one for one in (creation.requests if creation else ()) if one.target == peer), None
+    return LossCause(
+        defect, finding, peers=[peer], place=trace.live.function(task).place, tick=tick
     )
-    has_had = any((one.peer, one.key) == (peer, way.key) for one in live.copies)
+
+
+def _lacking(trace: Journey, request: Sent) -> LossCause | None:
+    run, peer, creation = trace.live, request.target, trace.creation
+    lacks = f"{_gets(trace, request)}, and its {run.names.store} does not have that key."
+    if not run.copies:  # The student may keep the keys outside the hash table.
+        lacks = f"{_gets(trace, request)}, and logs a fail."
+    given = next(
+        (message for message in (creation.requests if creation else ()) if message.target == peer),
+        None,
+    )
+    has_had = any((copy.peer, copy.key) == (peer, trace.key) for copy in run.copies)
     if given and not has_had:
         finding = f"{lacks} It has got the create at tick {given.tick + 1}"
-        finding += ", and never stored it." if live.copies else "."
-        if not live.copies:
-            finding += f" No {live.names.store} ever has a key."
-        known = {one.key for one in live.operations}
-        instead = (one for one in live.copies if (one.peer, one.tick) == (peer, given.arrival))
-        if strange := next((one for one in instead if one.key not in known), None):
+        finding += ", and never stored it." if run.copies else "."
+        if not run.copies:
+            finding += f" No {run.names.store} ever has a key."
+        known = {operation.key for operation in run.operations}
+        instead = (copy for copy in run.copies if (copy.peer, copy.tick) == (peer, given.arrival))
+        if strange := next((copy for copy in instead if copy.key not in known), None):
             finding += f" In that tick it stores the key {strange.key!r}."
-        return _at(given, defects.NOT_KEPT, finding, place=live.handler("keep", given).place)
-    return repaired(way, peer, lacks)
+        return _at(given, defects.NOT_KEPT, finding, place=run.handler("keep", given).place)
+    return repaired(trace, peer, lacks)
 
 
-def logged(way: Journey) -> LossCause | None:
+def logged(trace: Journey) -> LossCause | None:
     """Return the cause if a C++ replica does not log exactly one correct line for the request."""
-    live = way.live
-    for request in way.reached if live.has_introducer else ():
-        lines, gets = way.lines_of(request.target), _gets(way, request)
+    run = trace.live
+    for request in trace.reached if run.has_introducer else ():
+        lines, gets = trace.lines_of(request.target), _gets(trace, request)
         if not lines:
-            should = f"log{way.kind.title()}{'Success' if way.should_succeed else 'Fail'}"
-            defect = defects.not_logged(way.kind) if way.should_succeed else defects.NO_REFUSAL
+            should = f"log{trace.kind.title()}{'Success' if trace.should_succeed else 'Fail'}"
+            defect = defects.not_logged(trace.kind) if trace.should_succeed else defects.NO_REFUSAL
             reasons = (
-                [] if live.lines_with(rf"[.>]\s*{should}\b") else [f"{should} is called nowhere"]
+                [] if run.lines_with(rf"[.>]\s*{should}\b") else [f"{should} is called nowhere"]
             )
             finding = f"{gets}, and logs nothing, where {should} is due."
-            return _at(request, defect, finding, reasons, place=live.function("serve").place)
+            return _at(request, defect, finding, reasons, place=run.function("serve").place)
         line = lines[0]
-        if wrong := wrong_result(way, line):
+        if wrong := wrong_result(trace, line):
             defect, instead = wrong
-        elif line.ok != way.should_succeed:
-            held = way.value_at(request.target, way.tick + (way.kind == "create"))
+        elif line.ok != trace.should_succeed:
+            held = trace.value_at(request.target, trace.tick + (trace.kind == "create"))
             defect = defects.FALSE_SUCCESS if line.ok else defects.FALSE_FAIL
             instead = f"although it has the value {held!r}" if held else "and does not have the key"
             if held is None and not line.ok:
                 defect = defects.NOT_KEPT
-            elif line.ok and (made := way.value_at(request.target, way.tick + 1)):
+            elif line.ok and (made := trace.value_at(request.target, trace.tick + 1)):
                 defect, instead = defects.WRONG_COPY, f"and stores {made!r} for that unknown key"
         elif len(lines) > 1:
             line, defect, instead = lines[1], defects.REPEATED_REPLIES, "as its second line for it"
-            if (turn := live.turn_of(line)) and (copy := turn.handled) and not copy.transaction:
+            if (turn := run.turn_of(line)) and (copy := turn.handled) and not copy.transaction:
                 defect = defects.COPIES_LOGGED
-                instead += f", upon {copy.name} that no client has asked for ({live.sender(copy)})"
+                instead += f", upon {copy.name} that no client has asked for ({run.sender(copy)})"
             elif line.transaction != lines[0].transaction:
                 continue  # The line may belong to an earlier operation.
         else:
             continue
         finding = f"{gets}, and logs {quote_line(line.line)}, {instead}."
-        return LossCause(defect, finding, (), [line], [request.target], place=live.logger(line))
+        return LossCause(defect, finding, (), [line], [request.target], place=run.logger(line))
     return None
 
 
-def wrong_result(way: Journey, line: ResultRecord) -> tuple[defects.Defect, str] | None:
+def wrong_result(trace: Journey, line: ResultRecord) -> tuple[defects.Defect, str] | None:
     """Check that the logged `line` has the operation's kind, key and value.
 
     Returns None if it does. Otherwise returns the defect and a phrase that says what was expected.
     """
-    value = way.operation.value
-    if line.kind != way.kind:
-        return defects.WRONG_KIND, f"and not the {way.kind}"
-    if line.key != way.key:
-        return defects.WRONG_KEY, f"and not the key {way.key}"
-    if line.ok and way.kind in ("read", "update") and value and value not in (line.value or ""):
+    value = trace.operation.value
+    if line.kind != trace.kind:
+        return defects.WRONG_KIND, f"and not the {trace.kind}"
+    if line.key != trace.key:
+        return defects.WRONG_KEY, f"and not the key {trace.key}"
+    if line.ok and trace.kind in ("read", "update") and value and value not in (line.value or ""):
         return defects.WRONG_VALUE, f"and not the value {value!r}"
     return None
 
 
-def answered(way: Journey) -> LossCause | None:
+def answered(trace: Journey) -> LossCause | None:
     """Return the cause if a replica's reply is missing, wrong, or not sent to the coordinator."""
-    live = way.live
-    for request in (one for one in way.reached if one.target != way.coordinator):
-        own = [one for one in way.replies if one.source == request.target]
-        gets = _gets(way, request)
-        if not own:
-            ticks = range(way.tick + 1, way.tick + 2)
-            later = (one for one in live.of_store if one.tick in ticks and not one.transaction)
-            if any(one.source == request.target for one in later):
-                continue  # The replica may answer only after emptying its inbox.
-            place = live.handler("serve", request).place
-            return (request.turn and refusal_in(live, request.turn)) or _at(
-                request, defects.NO_REPLIES, f"{gets}, and sends no reply.", place=place
+    run = trace.live
+    for request in (request for request in trace.reached if request.target != trace.coordinator):
+        replies = [reply for reply in trace.replies if reply.source == request.target]
+        gets = _gets(trace, request)
+        if not replies:
+            ticks = range(trace.tick + 1, trace.tick + 2)
+            later = (
+                message
+                for message in run.of_store
+                if message.tick in ticks and not message.transaction
             )
-        reply = next((one for one in own if one.target == way.coordinator), None)
-        cause = partial(_at, request, place=live.sender(reply or own[0]))
+            if any(message.source == request.target for message in later):
+                continue  # The replica may answer only after emptying its inbox.
+            location = run.handler("serve", request).place
+            return (request.turn and refusal_in(run, request.turn)) or _at(
+                request, defects.NO_REPLIES, f"{gets}, and sends no reply.", place=location
+            )
+        reply = next((reply for reply in replies if reply.target == trace.coordinator), None)
+        cause = partial(_at, request, place=run.sender(reply or replies[0]))
         if reply is None:
             finding = (
-                f"{gets} from peer {way.coordinator}, and sends {own[0].name} to "
-                f"{peer_set(one.target for one in own)}."
+                f"{gets} from peer {trace.coordinator}, and sends {replies[0].name} to "
+                f"{peer_set(reply.target for reply in replies)}."
             )
             return cause(defects.REPLIES_ASTRAY, finding)
-        if wrong := _wrong_reply(way, request, reply):
+        if wrong := _wrong_reply(trace, request, reply):
             return cause(defects.WRONG_REPLY, f"{gets}, and answers with {reply.name} {wrong}.")
     return None
 
 
-def _wrong_reply(way: Journey, request: Sent, reply: Sent) -> str:
+def _wrong_reply(trace: Journey, request: Sent, reply: Sent) -> str:
     """Describe what is wrong with `reply`, or return "" if it is correct or cannot be parsed."""
-    asked, told, value = (
-        way.live.fields_of(request),
-        way.live.fields_of(reply),
-        way.operation.value or "",
-    )
-    if not (asked and told):
+    asked, answer = trace.live.fields_of(request), trace.live.fields_of(reply)
+    value = trace.operation.value or ""
+    if not (asked and answer):
         return ""
-    if told["transID"] != asked["transID"]:
-        return f"and transID {told['transID']}, where the request had {asked['transID']}"
-    if told.get("success") == f"{not way.should_succeed:d}":
-        found = "succeeded" if way.should_succeed else "failed"
-        return f"and success={told['success']}, although it has {found}"
-    if way.kind == "read" and way.should_succeed and value not in told.get("value", value):
-        return f"and the value {told['value']!r}, and not {value!r}"
+    if answer["transID"] != asked["transID"]:
+        return f"and transID {answer['transID']}, where the request had {asked['transID']}"
+    if answer.get("success") == f"{not trace.should_succeed:d}":
+        found = "succeeded" if trace.should_succeed else "failed"
+        return f"and success={answer['success']}, although it has {found}"
+    if trace.kind == "read" and trace.should_succeed and value not in answer.get("value", value):
+        return f"and the value {answer['value']!r}, and not {value!r}"
     return ""
 
 
-def _gets(way: Journey, request: Sent) -> str:
-    return f"At tick {request.tick + 1} peer {request.target} gets {way.name}"
+def _gets(trace: Journey, request: Sent) -> str:
+    return f"At tick {request.tick + 1} peer {request.target} gets {trace.name}"
 
 
 def _at(
