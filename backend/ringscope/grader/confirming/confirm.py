@@ -1,4 +1,4 @@
-"""Make the official runs of a C++ solution, and let them decide its points and its verdict."""
+"""Run a C++ solution with the course's own driver, to get its final points and verdict."""
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
@@ -50,14 +50,17 @@ _ERRORS_OF_MACHINE = GraderError, IntakeError, OSError, ScenarioError
 
 
 class Confirmed(NamedTuple):
-    """A standing with its `confirmation`, and the official runs if they decide the points."""
+    """A solution's current grade (`standing`) during or after its confirmation.
+
+    `official` holds the runs with the course's driver if they decide the points, and is else None.
+    """
 
     standing: Standing
     official: OfficialRuns | None = None
 
 
 class _ImpossibleError(Exception):
-    """There can be no official runs; the text is a clause with the reason."""
+    """Raised if the solution cannot be run with the course's driver. The message says why."""
 
 
 def confirm(
@@ -69,23 +72,23 @@ def confirm(
     explains: bool = True,
     jobs: int | None = None,
 ) -> Iterator[Confirmed]:
-    """Yield the standing of a C++ solution after each step; all but the last one are pending.
+    """Run a C++ solution with the course's driver, and yield its updated grade after each step.
 
-    Close the iterator to cancel the confirmation. A failure of the machine raises nothing, and
-    leaves the solution unconfirmed.
+    The last item is the result, and all earlier ones are pending. Close the iterator to cancel. An
+    error of the machine, such as an `OSError`, is not raised but leaves the solution unconfirmed.
 
     Args:
-        live: The standing with Ringscope's driver in `scenarios`, which all have the same code.
-        folder: The folder or zip that the code was read from; None if that is not known.
-        seeds: Those of the grading. The next numbers are added until there are enough.
+        live: The grade with Ringscope's driver in `scenarios`, which all have the same code.
+        folder: The folder or zip file that the code was read from, or None if unknown.
+        seeds: The seeds of the grading. The following numbers are added until there are enough.
         explains: Whether to improve the advice, which can take as long as the runs.
-        jobs: How many commands may run at the same time; None for one on each core.
+        jobs: How many commands may run at the same time, or None for one per core.
     """
     code = cast(CppCode, scenarios[0].code)
     is_blank = live.next is not None and live.next.kind == "start"
     has_run_away = code.has_run_away or (live.next is not None and live.next.kind == "stop")
     if code.make_error() or is_blank or (has_run_away and not is_only_slow(live)):
-        # The advice says it all, and a program that runs away would take minutes.
+        # The existing advice is enough, and a runaway program would take minutes.
         summary = "`make` fails, so the course gives 0." if code.make_error() else ""
         yield Confirmed(replace(live, confirmation=Confirmation("unconfirmed", summary)))
         return
@@ -109,10 +112,11 @@ def confirm(
 def with_official_points(
     reports: Sequence[Report], scenarios: Sequence[Scenario], code: object, official: OfficialRuns
 ) -> list[Report]:
-    """Return the live reports with the checks of the official runs, wherever these differ.
+    """Return the `reports` with their checks replaced by the official ones, where the two differ.
 
-    Each report gets the official run with its own seed. The last one also stands for the seeds that
-    were added, and gets the worst of these runs.
+    Each report is compared with the official runs that have the same seed. The last report also
+    covers the seeds that the confirmation added, and uses the worst of these seeds. Only scenarios
+    that run `code` are affected.
     """
     is_passed = not official.failures
     overruled = {f"{s.name}.code" for s in scenarios if s.code is code and is_passed}
@@ -130,7 +134,7 @@ def with_official_points(
 
 
 def _choose(live: Section, official: Section | None) -> Section:
-    """Keep the live checks if they agree, since those are of a run that the user can watch."""
+    """Return `official` if its results differ, or else `live`, whose run the user can watch."""
     if official is None:
         return live
     results = ([(c.points, c.passed) for c in section.checks] for section in (live, official))
@@ -155,7 +159,7 @@ def _read_files(code: CppCode, scenarios: Sequence[Scenario], folder: Path | Non
 
 
 class _Confirmer:
-    """The steps of one confirmation, once the folder is copied."""
+    """Builds a copy of the solution, runs it with the course's driver and derives the verdict."""
 
     def __init__(
         self,
@@ -189,7 +193,7 @@ class _Confirmer:
             if not official.failures:  # Otherwise the verdict is certain already.
                 raise
         if explains:
-            with suppress(*_ERRORS_OF_MACHINE):  # The verdict stands without its explanation.
+            with suppress(*_ERRORS_OF_MACHINE):  # The verdict is valid without an explanation.
                 notes = self._check_seed()
                 standing = explain_official_runs(standing, self._scenarios, official, self._program)
         yield self._conclude(standing, sources, notes)
@@ -245,7 +249,11 @@ class _Confirmer:
         return self._decided(standing, Confirmation("passed", summary, count, count, notes))
 
     def _check_seed(self) -> list[str]:
-        """Repeat the failure of an unreliable scenario, since its seed is promised to do that."""
+        """Repeat one failed run of a scenario that fails only sometimes, with the same seed.
+
+        Returns a note if the repetition passes, because the seed then does not reproduce the
+        failure.
+        """
         official = self._official
         for name, seed, run in official.failures:
             if official.is_unreliable(name) and not run.stopped:
@@ -265,7 +273,7 @@ class _Confirmer:
         points = []
         for live in standing.scenarios:
             scenario, section = by_name[live.name]
-            # The page opens this text to show the advice, which may be about another seed.
+            # The dashboard opens this scenario to show the advice, which may be for another seed.
             shown = (
                 scenario if standing.seed == scenario.seed else scenario.with_(seed=standing.seed)
             )
@@ -286,7 +294,7 @@ def _describe_changed_driver(sources: NodeSources) -> Iterator[str]:
 def _describe_changed_scenarios(
     files: Files, scenarios: Mapping[str, Scenario]
 ) -> Iterator[tuple[str, str]]:
-    """Yield the name and a note for each scenario that the student's own runs have changed."""
+    """Yield (name, note) for each scenario whose `.conf` file the student has changed."""
     for name, scenario in scenarios.items():
         if (file := files.get(path := f"testcases/{name}.conf")) is None:
             continue

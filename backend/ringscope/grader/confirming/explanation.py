@@ -1,11 +1,11 @@
-"""Choose the advice for a solution whose official runs are known.
+"""Choose the advice for a C++ solution after it has been run with the course's driver.
 
-The strongest evidence comes first:
+The strongest evidence is preferred:
 
-1. the line at which a sanitizer sees the official program crash,
-2. the messages that fill the course's network,
-3. the broken link in a live run that fails, too, if need be with another seed,
-4. what the log of the official run suggests.
+1. The line at which a sanitizer detects a crash of the official program.
+2. The messages that fill the course's network.
+3. The failed step in a live run that also fails, with another seed if necessary.
+4. The causes that the log of the official run suggests.
 """
 
 import re
@@ -30,7 +30,7 @@ from ringscope.nodes.loading.sources import NodeSources
 from ringscope.scenario import Scenario
 from ringscope.simulation.inputs import RunInputs
 
-#: Further live seeds that are tried for a failure that only the official runs have shown.
+#: The number of seeds with which live runs try to reproduce a failure of the official runs.
 _LIVE_SEEDS = 12
 _RESULT_OF_SEND = re.compile(r"(?:[=(!<&|]|\breturn\b)\s*[\w>.-]+\bENsend\b")
 
@@ -41,7 +41,7 @@ def explain_official_runs(
     official: OfficialRuns,
     program: SeededProgram,
 ) -> Standing:
-    """Return the live standing with the advice that fits the official runs."""
+    """Return the grade `live` with its advice updated to explain the `official` runs."""
     if (failure := _choose_failure(live, official)) is None:
         return _with_harmless_crash(live, official, program)
     name, seed, run = failure
@@ -49,7 +49,7 @@ def explain_official_runs(
     errors = [_memory_error(line) for line in report.damaging] if report else []
     is_live_failure_real = any(failed.scenario == live.scenario for failed in official.failures)
     if live.next and is_live_failure_real and not is_only_slow(live):
-        # A live crash names its line, too. And the script of MP1 takes no points for a crash.
+        # A live crash already has its line, and the MP1 grader takes no points for a crash.
         is_explained = live.next.kind == "crash" or not scenarios[name].crud_test
         if report is None or is_explained:
             return replace(live, warnings=(*errors, *live.warnings))
@@ -66,14 +66,17 @@ def explain_official_runs(
 
 
 def is_only_slow(live: Standing) -> bool:
-    """Return whether a live run was stopped only for its time, which the course does not limit."""
+    """Return whether the live advice is about a time limit, which the course does not have."""
     return live.next is not None and live.next.id == "too-slow"
 
 
 def describe_driver_differences(
     scenarios: Sequence[Scenario], sources: NodeSources
 ) -> Iterator[str]:
-    """Yield sentences on known reasons why these scenarios go differently with the two drivers."""
+    """Yield notes on code that behaves differently with Ringscope's driver and the course's.
+
+    The only known case is code that uses the result of `ENsend` in a scenario with message loss.
+    """
     if not any(scenario.drop_messages for scenario in scenarios):
         return
     for file, text in sorted(sources.modules.items()):
@@ -87,7 +90,7 @@ def describe_driver_differences(
 
 
 def _choose_failure(live: Standing, official: OfficialRuns) -> FailedRun | None:
-    """Prefer a crash, and then the scenario that the live advice is about."""
+    """Choose the failed run to explain: preferably a crash, then one in the advised scenario."""
     advised = None if is_only_slow(live) else live.scenario
     return min(
         official.failures,
@@ -99,7 +102,10 @@ def _choose_failure(live: Standing, official: OfficialRuns) -> FailedRun | None:
 def _with_harmless_crash(
     live: Standing, official: OfficialRuns, program: SeededProgram
 ) -> Standing:
-    """The script of MP1 ignores a crash, but the same code would earn nothing in MP2."""
+    """Add a warning to `live` if an official run crashed without losing points.
+
+    The course's MP1 grader ignores a crash, but the same code would earn nothing in MP2.
+    """
     runs = ((name, *pair) for name, by_seed in official.runs.items() for pair in by_seed.items())
     if (crashed := next((found for found in runs if found[2].crashed), None)) is None:
         return live
@@ -118,16 +124,16 @@ def _crash_cause(report: CrashReport) -> Cause:
     fatal = report.fatal
     if same_line := [line for line in report.damaging if fatal and line.place == fatal.place]:
         report = CrashReport(None, same_line)  # The crash only repeats what the error says.
-    # Many solutions have harmless errors, too. One about freed memory rarely is.
+    # Many solutions also have harmless memory errors, but a use of freed memory is rarely harmless.
     freeing = [line for line in report.damaging if line.freed_at]
     first = report.fatal or (freeing or report.damaging)[0]
     finding = f"It crashes with the course's driver. {report.text}"
-    # Freeing too early is the likelier mistake, and the line that uses the memory only its victim.
+    # The mistake is more likely in the line that frees the memory than in the line that uses it.
     return defects.CRASHES.cause(finding, place=first.freed_at or first.place, kind="crash")
 
 
 def _find_network_cause(failure: FailedRun, scenario: Scenario) -> Cause | None:
-    """Return the full network as the cause, but only if the official run failed after that."""
+    """Return the cause if a full network explains the failed official run, or else None."""
     checks = [check for check in failure.run.section.checks if not check.passed]
     causes = (cause for c in checks if c.explanation for cause in c.explanation.defects)
     measured = next((cause for cause in causes if cause.id == defects.FULL_NETWORK.id), None)

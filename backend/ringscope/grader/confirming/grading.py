@@ -1,4 +1,4 @@
-"""Confirm each C++ solution in a grading of several scenarios and seeds."""
+"""Confirm the points of each C++ solution in a grading that covers several scenarios and seeds."""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
@@ -21,14 +21,19 @@ from ringscope.testcases import Named
 
 
 class DecidedGrading(NamedTuple):
-    """The reports in which the official runs decide, and the standing of each student's code."""
+    """The result of a grading after its C++ solutions were run with the course's driver.
+
+    Attributes:
+        reports: One report per seed, corrected by the official runs.
+        standings: The current grade of each solution.
+    """
 
     reports: list[Report]
     standings: list[Standing]
 
     @property
     def confirmations(self) -> list[Confirmation]:
-        """Those of the C++ solutions."""
+        """The results of the official runs, one for each C++ solution."""
         return [standing.confirmation for standing in self.standings if standing.confirmation]
 
 
@@ -41,13 +46,14 @@ def decide_grading(
     jobs: int | None = None,
     on_progress: Callable[[Standing], object] = lambda standing: None,
 ) -> DecidedGrading:
-    """Return a finished grading with the results of the official runs.
+    """Run each C++ solution with the course's driver, and correct the `reports` accordingly.
 
     Args:
-        reports: What `grade_seed` has returned for `scenarios`, in the order of the seeds.
-        folders: By the reference of a C++ solution, where it was read from.
-        explains, jobs: See `confirm`. Without `explains`, a node in Python gets no standing.
-        on_progress: Is called with each pending standing.
+        reports: The results of `grade_seed` for `scenarios`, in the order of the seeds.
+        folders: Maps the `reference` of a C++ solution to the path that it was read from.
+        explains: Whether to work out advice. If false, a Python node gets no entry in `standings`.
+        jobs: How many commands may run at the same time, or None for one per core.
+        on_progress: Called with the solution's current grade after each step of a confirmation.
     """
     decided, standings = list(reports), []
     for code in dict.fromkeys(scenario.code for scenario in scenarios if scenario.code):
@@ -74,7 +80,10 @@ def decide_grading(
 def confirm_standing(
     live: Standing, code: NodeCode, membership: str | None, folder: Path
 ) -> Iterator[Standing]:
-    """Yield the steps of the confirmation that `standing_of` has left pending; see `confirm`."""
+    """Confirm the provisional grade `live` with the course's driver, yielding it after each step.
+
+    `live` is a result of `standing_of`. The last item is the final grade. See `confirm`.
+    """
     from ringscope.grader.confirming.confirm import confirm
 
     scenarios = [run.scenario for run in RunName(code, membership=membership).course_tests()]
@@ -83,7 +92,7 @@ def confirm_standing(
 
 
 def _only(chosen: Sequence[Scenario], scenarios: Sequence[Scenario], report: Report) -> Report:
-    """Return the report with the points of only the `chosen` ones of its scenarios."""
+    """Return `report` reduced to the sections of the `chosen` scenarios."""
     pairs = zip(scenarios, sections_by_scenario(scenarios, report), strict=True)
     sections = [section for scenario, section in pairs if any(scenario is s for s in chosen)]
     return with_sections(chosen, report, sections)
@@ -92,7 +101,10 @@ def _only(chosen: Sequence[Scenario], scenarios: Sequence[Scenario], report: Rep
 def comparison_of(
     standing: Standing, runs: Sequence[RunName], reports: Sequence[Report]
 ) -> Iterator[str]:
-    """Yield sentences on the official runs of C++ that has lost points, as release 0.11 did."""
+    """If a C++ solution lost points, run it with the course's driver and yield notes on that.
+
+    This function is kept for compatibility with release 0.11.
+    """
     if any(scenario.points < scenario.max for scenario in standing.scenarios):
         scenarios = [run.scenario for run in runs]
         decided = decide_grading(scenarios, reports, folders_of(runs), explains=False)
@@ -101,6 +113,6 @@ def comparison_of(
 
 
 def folders_of(runs: Sequence[RunName]) -> dict[str, Path]:
-    """Return where the user has said that the code of these runs is, by its reference."""
+    """Map the `reference` of each run's code to the path that the user gave for that code."""
     named = ((run.scenario.code, run.node or (run.source if run.is_node else None)) for run in runs)
     return {code.reference: file.path for code, file in named if code and isinstance(file, Named)}

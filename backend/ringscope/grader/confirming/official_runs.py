@@ -1,4 +1,4 @@
-"""The official runs of one solution, and the points that follow from them."""
+"""Collect a solution's runs with the course's own driver, and summarise their results."""
 
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
@@ -8,14 +8,15 @@ from ringscope.course.report import Section
 from ringscope.grader.programs.program import ProgramRun
 from ringscope.phrasing import join_words, verb
 
-#: A solution that fails half of its runs passes this many with a chance of 1 in 256.
+#: The minimum number of runs per scenario. A solution that fails half of its runs passes all of
+#: them with a chance of 1 in 256.
 MIN_RUNS = 8
-#: A scenario that has lost points live needs more runs before it counts as passed.
+#: The number of runs that a scenario must pass if it lost points with Ringscope's driver.
 MIN_RUNS_IF_DOUBTED = 24
 
 
 class FailedRun(NamedTuple):
-    """An official run that has lost points."""
+    """A run with the course's own driver that lost points."""
 
     scenario: str
     seed: int
@@ -28,15 +29,15 @@ def has_passed(section: Section) -> bool:
 
 
 def pad_seeds(seeds: Sequence[int], count: int) -> list[int]:
-    """Return `seeds`, followed by as many of the next numbers as it takes to have `count`."""
+    """Extend `seeds` to at least `count` items, by counting up from the last seed."""
     return [*seeds, *range(seeds[-1] + 1, seeds[-1] + 1 + count - len(seeds))]
 
 
 class OfficialRuns:
-    """The runs made so far.
+    """The runs of one C++ solution with the course's own driver.
 
     Attributes:
-        runs: By the name of a scenario, and then by seed.
+        runs: The finished runs, indexed by scenario name and then by seed.
     """
 
     def __init__(self) -> None:
@@ -60,9 +61,10 @@ class OfficialRuns:
         return len({has_passed(run.section) for run in self.runs[scenario].values()}) > 1
 
     def worst_sections(self, seeds: Sequence[int]) -> Mapping[str, Section]:
-        """Return the checks by scenario, for the first of `seeds` that loses the most points.
+        """Return each scenario's checks for the seed in `seeds` that loses the most points.
 
-        A scenario that was not run with that seed has the checks of the first seed, if any.
+        The first such seed wins a tie. A scenario that was not run with that seed gets the checks
+        of `seeds[0]`, if it has any.
         """
 
         def sections_at(seed: int) -> dict[str, Section]:
@@ -75,7 +77,7 @@ class OfficialRuns:
         return sections_at(seeds[0]) | sections_at(max(seeds, key=loss))
 
     def describe_failures(self) -> str:
-        """Return a clause such as "read fails in 4 of 8 runs (such as seed 427)"."""
+        """Describe the failed runs, as in "read fails in 4 of 8 runs (such as seed 427)"."""
         groups: dict[tuple[bool, str], list[str]] = defaultdict(list)
         for name, by_seed in self.runs.items():
             if failed := [failure for failure in self.failures if failure.scenario == name]:

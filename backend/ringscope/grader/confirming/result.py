@@ -1,4 +1,4 @@
-"""The result of a confirmation, as the shell and the page show it."""
+"""The result of a confirmation, as the command line and the dashboard show it."""
 
 from collections.abc import Sequence
 from typing import Literal
@@ -9,13 +9,16 @@ ConfirmationState = Literal["pending", "passed", "failed", "unconfirmed"]
 
 
 class Confirmation(msgspec.Struct, frozen=True):
-    """What the official runs of a C++ solution say: those of its own `make` and `Application`.
+    """The result of running a C++ solution with the course's own `make` and `Application`.
 
-    state: "pending": the points are provisional. "unconfirmed": the official runs were impossible
-    or prove nothing, so the points are those of Ringscope's driver.
-    summary: the result in sentences; empty while it is pending, or if the advice says it all.
-    done, total: the number of official runs so far, and of all that are planned.
-    notes: sentences on what limits the result, or may explain it.
+    Attributes:
+        state: "passed" or "failed" is the verdict. "pending" means that the points are still
+            provisional. "unconfirmed" means that the official runs were impossible or prove
+            nothing, so the points are those from Ringscope's driver.
+        summary: The result in sentences. It is empty while pending, or if the advice is enough.
+        done: The number of official runs that have finished.
+        total: The number of official runs that are planned.
+        notes: Sentences that limit or may explain the result.
     """
 
     state: ConfirmationState

@@ -1,7 +1,7 @@
 """Find the messages with which a solution fills the course's network.
 
-Ringscope's network drops a message to a failed peer, and the course's keeps it for good. So we
-count such messages in a live run, where the kind of each and the line that sends it are known.
+Ringscope's network drops a message to a failed peer, but the course's network keeps it forever. So
+we count such messages in a live run, where the kind of each and the line that sends it are known.
 """
 
 from collections import Counter
@@ -18,15 +18,15 @@ from ringscope.simulation.hosts.cpp_host import CppCall, CppHost
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import deferred_gc
 
-#: The course's network is full sooner than this count says, since it also holds the messages that
-#: are under way. And a run with another seed sends a few more or fewer.
+#: The number of undelivered messages at which we treat the course's network as full. It is below
+#: the capacity, because messages in transit need space too, and the count varies with the seed.
 _NEARLY_FULL = wire.MAX_SENT * 9 // 10
 
 
 def find_full_network(inputs: RunInputs) -> Cause | None:
-    """Return the cause if a live run leaves enough messages to fill the course's network."""
+    """Run `inputs`, and return a cause if undelivered messages would fill the course's network."""
     code = cast(CppCode, inputs.scenario.code)
-    left: Counter[tuple[str, bytes]] = Counter()  # by kind and by the stack of the sender
+    left: Counter[tuple[str, bytes]] = Counter()  # Keyed by (kind, sender's call stack).
     running: set[int] = set()
     failed: set[int] = set()
 

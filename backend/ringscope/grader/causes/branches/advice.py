@@ -1,7 +1,7 @@
-"""Add the deciding branch to the cause of a broken link.
+"""Extend a cause with a description of the C++ branch that explains it.
 
-Every sentence here states what a trace has recorded. Whether the branch itself is the mistake, or
-only gets wrong values, is left to the student.
+Every sentence states only what a trace has recorded. The student has to decide whether the branch
+itself is wrong, or only gets wrong values.
 """
 
 import re
@@ -23,13 +23,14 @@ from ringscope.nodes.cpp.statements import Span, Statement
 from ringscope.nodes.cpp.tracing import Instrumented
 from ringscope.phrasing import blank_unprintable, join_words
 
-#: With more candidates than these, naming them would be another list of possibilities.
+#: If more branches than this could be responsible, none is named, since that would not help.
 _MAX_BRANCHES = 2
 _MAX_VALUES = 3
 _MAX_QUOTED_CHARACTERS = 160
 _TIME = re.compile("time|tick|expir|elapsed|deadline", re.IGNORECASE)
 _THRESHOLD = re.compile(r"(?<![<>-])[<>](?![<>])|[=!]=\s*(?:[1-9]\d*|[A-Z_]{3,})\s*$")
-#: The condition of a step that is repeated is often right, and what should follow it is missing.
+#: Defects in which a step is repeated. Their condition is often right and some later code is
+#: missing, so the cause keeps its location.
 _REPETITIONS = defects.COMES_BACK.id, defects.LOGGED_TWICE.id, defects.REPEATED_RESULTS.id
 _CALLED_BY_DRIVER = re.compile(
     "MP[12]Node|nodeStart|nodeLoop|recvLoop|finishUpThisNode|updateRing|checkMessages|client[A-Z].*"
@@ -62,7 +63,7 @@ def _explain_wrong_step(cause: Cause, live: LiveRun, code: Instrumented, step: W
     if branch is None:
         return cause
     sentence = f"In that tick {step.place} runs because {_describe_condition(branch, code)}."
-    # The age and the limit show which of the two is wrong.
+    # Once the student sees both the age and the limit, it is clear which of the two is wrong.
     is_settled = cause.id == defects.TOO_SOON.id and len(_values(branch)) > 1
     return replace(
         cause,
@@ -87,7 +88,7 @@ def _explain_missing_step(
         return cause
     called = tuple(f"{statement.function} is not called" for statement in trace.counts)
     possible = [reason for reason in cause.reasons if not reason.startswith(called)]
-    if len(possible) == 1 < len(cause.reasons):  # Being the last one left proves nothing.
+    if len(possible) == 1 < len(cause.reasons):  # The last remaining reason is still unproven.
         cause = replace(cause, finding=f"{cause.finding} Perhaps {possible.pop()}.")
     cause = replace(cause, reasons=possible)
 
@@ -138,7 +139,10 @@ def _find_relevant_blockers(
     targets: Sequence[Statement],
     functions: set[str],
 ) -> Iterator[tuple[Statement, tuple[Branch, Statement]]]:
-    """Yield each blocking statement, with its branch and the line that it kept from running."""
+    """Yield the branches that kept the `targets` from running, ignoring message dispatch.
+
+    Each item is (branching statement, (branch, skipped statement)).
+    """
     for target in targets:
         found = [] if flow.has_run(target) else [*flow.find_blockers(target, functions)]
         relevant = [(branch, target) for branch in found if not _is_dispatch(branch, live)]
@@ -159,7 +163,7 @@ def _find_relevant_blockers(
 def _explain_uncalled(
     cause: Cause, code: Instrumented, calls: CallGraph, step: MissingStep
 ) -> Cause:
-    """Name the only function that leads to the missing step and that nothing calls, if any."""
+    """If exactly one uncalled function would perform the missing step, name it in `cause`."""
     with_step = {s.function for s in code.statements if re.search(step.pattern, s.code)}
     uncalled = [
         body
@@ -176,7 +180,7 @@ def _explain_uncalled(
 
 
 def _is_dispatch(branch: Branch, live: LiveRun) -> bool:
-    """Return whether a branch only chooses the handler for a kind of message."""
+    """Return whether `branch` only selects the handler for a kind of message."""
     kinds = {name for names in cast(CppCode, live.code).names for name in names.values()}
     tests = [tested.test.text for tested in branch.evaluations] or [branch.statement.code]
     is_about_kind = all(kinds.intersection(re.findall(r"\w+", test)) for test in tests)
@@ -184,21 +188,21 @@ def _is_dispatch(branch: Branch, live: LiveRun) -> bool:
 
 
 def _is_threshold(branch: Branch) -> bool:
-    """Return whether a branch compares a number with a limit, and not two ids with each other."""
+    """Return whether `branch` seems to compare a number with a limit, rather than two ids."""
     tests = (tested.test.text for tested in branch.evaluations if tested.operands)
     return any(map(_THRESHOLD.search, tests))
 
 
 def _shows_mistake(branch: Branch) -> bool:
-    """Return whether the trace rules out that the branch only gets stale input.
+    """Return whether `branch` itself is to blame, because it jumps or its operands do change.
 
-    A counter that stays at 0 may never be updated, so the other possible causes remain.
+    If an operand is constant, the real mistake may be that nothing updates it.
     """
     return branch.jump is not None or any(low < high for low, high in _values(branch).values())
 
 
 def _values(branch: Branch) -> dict[str, tuple[float, float]]:
-    """Return the lowest and the highest value of each operand, by its text."""
+    """Map the source text of each operand in the condition to its lowest and highest value."""
     seen: dict[str, list[float]] = defaultdict(list)
     for tested in branch.evaluations:
         for text, value in tested.operands.items():

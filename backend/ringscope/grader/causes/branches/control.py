@@ -2,9 +2,9 @@
 
 For a statement that did not run, the search goes outwards until it meets code that did:
 
-1. An earlier statement of the same block ran. Then a jump inside of it has left the block.
-2. The enclosing `if` or loop ran. Then its condition never chose this way.
-3. The function was not entered. Then the search goes on at each statement that calls it.
+1. If an earlier statement of the same block ran, then a jump inside it left the block.
+2. If the enclosing `if` or loop ran, then its condition never selected this path.
+3. If the function was not entered, the search continues at each statement that calls it.
 """
 
 import re
@@ -16,20 +16,19 @@ from typing import NamedTuple
 from ringscope.grader.causes.branches.trace import CallGraph, Evaluation, Trace
 from ringscope.nodes.cpp.statements import Statement
 
-#: The search follows calls and flags this many steps.
+#: The maximum number of calls that the search follows outwards.
 _MAX_DEPTH = 5
-#: The statements before a line that are searched for the conditions that led to it.
+#: How many executed statements before a line are searched for the calls that led to it.
 _MAX_LOOK_BACK = 400
 
 
 class Branch(NamedTuple):
-    """A decision of the student's code.
+    """A decision that the student's code made in a traced run.
 
     Attributes:
-        statement: An `if`, a loop or a `switch`. It is the same as `jump` for a jump without a
-            condition.
+        statement: An `if`, a loop or a `switch`. For an unconditional jump, it is the jump itself.
         outcome: The value that the condition had.
-        evaluations: Those that led to the decision.
+        evaluations: The evaluations of the condition that led to the decision.
         jump: The `break`, `continue` or `return` that the condition led to, if any.
     """
 
@@ -40,13 +39,16 @@ class Branch(NamedTuple):
 
 
 class ControlFlow:
-    """Answers questions about one trace."""
+    """Searches a trace for the reasons why a C++ statement did or did not run."""
 
     def __init__(self, trace: Trace, calls: CallGraph) -> None:
         self._trace, self._calls = trace, calls
 
     def has_run(self, statement: Statement) -> bool:
-        """Return whether a statement ran. A block that begins with a label has no record."""
+        """Return whether `statement` or any statement nested in it ran.
+
+        Nested statements count because a block that begins with a label is not recorded itself.
+        """
         return any(self._trace.counts[inner] for inner in statement.walk())
 
     def find_blockers(
@@ -55,7 +57,8 @@ class ControlFlow:
         """Yield each branch that kept `target` from running.
 
         Args:
-            functions: Calls from other functions than these are ignored.
+            functions: Only calls from the functions with these names are followed.
+            depth: The maximum number of calls to follow outwards.
         """
         for skipped in (target, *target.ancestors()):
             if (parent := skipped.parent) is None:
@@ -75,7 +78,7 @@ class ControlFlow:
                     yield from self.find_blockers(caller, functions, depth - 1)
 
     def find_early_exit(self, guard: Statement) -> Branch | None:
-        """Return a jump that ended the loop around `guard`, so that it missed later elements."""
+        """Return the branch whose jump left the loop around `guard` early, or None."""
         loop = next((outer for outer in guard.ancestors() if outer.kind == "loop"), None)
         if loop is None:
             return None
@@ -83,7 +86,7 @@ class ControlFlow:
         return next(map(self._jump_branch, exits), None)
 
     def find_filter(self, guard: Statement) -> Branch | None:
-        """Return the nearest condition that in some cases kept `guard` from being tested."""
+        """Return the nearest branch that sometimes skipped the `if` statement `guard`, or None."""
         inside_loop = takewhile(lambda outer: outer.kind != "loop", (guard, *guard.ancestors()))
         for inner in inside_loop:
             for earlier in _earlier_siblings(inner):
@@ -95,9 +98,10 @@ class ControlFlow:
         return None
 
     def find_assignment(self, guard: Statement) -> Statement | None:
-        """Return the nearest statement before `guard` that sets the first variable that it tests.
+        """Return the nearest earlier statement that sets the first variable tested by `guard`.
 
-        For a test such as `found != list.end()`, the decision was really made there.
+        For a test such as `found != list.end()`, the decision was really made in that assignment.
+        Returns None if the same block has no such statement.
         """
         if variable := re.match(r"if\s*\([\s!(]*(\w+)\s*[!=)]", guard.code):
             sets_it = re.compile(rf"\b{variable[1]}\s*=(?!=)(?!\s*(?:true|false)\b)").search
@@ -108,7 +112,7 @@ class ControlFlow:
     def find_enablers(self, target: Statement) -> Iterator[Branch]:
         """Yield the conditions that let `target` run for the first time, the innermost first.
 
-        After those in its own function come those in the functions that called it.
+        The conditions in its own function come first, followed by those in the calling functions.
         """
         order = self._trace.order
         position = next((at for at, (_, ran) in enumerate(order) if ran is target), None)
@@ -128,7 +132,7 @@ class ControlFlow:
     def _branch(self, statement: Statement, outcome: bool) -> Branch:
         evaluations = self._trace.evaluations[statement]
         deciding = [tested for tested in evaluations if tested.outcome == outcome]
-        # In `a && b`, a part that never had the other outcome is the one to show.
+        # For `a && b`, prefer to show an operand that always had this outcome.
         varying = {tested.test for tested in evaluations if tested.outcome != outcome}
         constant = [tested for tested in deciding if tested.test not in varying]
         return Branch(statement, outcome, constant or deciding)
@@ -142,14 +146,14 @@ class ControlFlow:
         return Branch(jump, jump=jump)
 
     def _jumps_out_of(self, statement: Statement) -> Iterator[Statement]:
-        """Yield the jumps that ran inside of `statement`, and that skip what follows it."""
+        """Yield the jumps that ran inside `statement` and skipped the code after it."""
         inside = {*statement.walk()}
         for jump in statement.walk():
             if jump.kind == "jump" and self._trace.counts[jump] and _target_of(jump) not in inside:
                 yield jump
 
     def _behind_flag(self, branch: Branch, functions: set[str], depth: int) -> list[Branch]:
-        """For a false `if (changed)`, return what kept `changed = true` from running."""
+        """If `branch` is a false `if (flag)`, return the branches that skipped `flag = true`."""
         flag = re.fullmatch(r"if\s*\(\s*(\w+)\s*(?:==\s*true\s*)?\)", branch.statement.code)
         if flag is None or branch.outcome or not depth:
             return []
@@ -164,7 +168,7 @@ class ControlFlow:
         return [found for setter in setters for found in self.find_blockers(setter, functions, 0)]
 
     def _last_evaluations(self, guard: Statement, before: int) -> list[Evaluation]:
-        """Return the parts of the last evaluation of a condition before a position in the trace."""
+        """Return the evaluations from the last time that `guard` ran before the index `before`."""
         starts = (index for index, ran in self._trace.order if ran is guard and index < before)
         start, evaluations = max(starts, default=before), self._trace.evaluations[guard]
         first, end = (
@@ -174,7 +178,7 @@ class ControlFlow:
 
 
 def _earlier_siblings(statement: Statement) -> list[Statement]:
-    """Return the statements before it in its block or its `case`, the nearest first."""
+    """Return the statements before `statement` in its block or `case`, the nearest first."""
     if statement.parent is None or statement.parent.kind != "block":
         return []
     siblings = statement.parent.children
@@ -183,7 +187,7 @@ def _earlier_siblings(statement: Statement) -> list[Statement]:
 
 
 def _target_of(jump: Statement) -> Statement | None:
-    """Return the loop or `switch` of a `break` or `continue`, and None for any other jump."""
+    """Return the loop or `switch` that a `break` or `continue` refers to, or else None."""
     kinds = {"break": ("loop", "switch"), "continue": ("loop",)}.get(jump.code.strip("; \n\t"), ())
     return next((outer for outer in jump.ancestors() if outer.kind in kinds), None)
 
@@ -194,7 +198,10 @@ def _leaves_loop(jump: Statement, loop: Statement) -> bool:
 
 
 def _guards_of(statement: Statement) -> Iterator[tuple[Statement, bool]]:
-    """Yield each `if` in its function that decides whether it runs, with the outcome it needs."""
+    """Yield each `if` that controls `statement`, with the outcome needed to reach `statement`.
+
+    These are the enclosing `if` statements, and earlier ones whose body ends with a jump.
+    """
     for inner in (statement, *statement.ancestors()):
         for earlier in _earlier_siblings(inner):
             if earlier.kind == "if" and [*earlier.children[0].walk()][-1].kind == "jump":

@@ -1,4 +1,4 @@
-"""For each defect of a link, which lines should or should not have run, and when."""
+"""Map each defect to the C++ lines that should or should not have run, and to the ticks."""
 
 from typing import NamedTuple
 
@@ -8,7 +8,7 @@ from ringscope.grader.causes.live_run import LiveRun
 
 #: The course's tests wait this many ticks for the result of an operation.
 _RESULT_TICKS = 49
-#: A request and its reply take one tick each, and a coordinator may count in the next one.
+#: The ticks until a result is due: one for the request, one for the reply and one for counting.
 _REPLY_TICKS = 3
 
 _LOGS_REMOVAL, _LOGS_JOIN = r"[.>]\s*logNodeRemove\b", r"[.>]\s*logNodeAdd\b"
@@ -23,14 +23,15 @@ _STORES_RING = r"\bring\s*(?:=(?!=)|\.\s*(?:assign|swap|push_back|emplace_back|e
 
 
 class MissingStep(NamedTuple):
-    """Why did no statement that matches `pattern` run on `peer` in `ticks`?
+    """Code that should have run on `peer` during `ticks`, but did not.
 
     Attributes:
-        task: Only the function of this task, and those that it calls, are searched. If it is
-            empty, all functions are.
-        does: What such a statement does, to follow the name of a function.
-        is_timeout: Whether the step is due to a timeout, or is not. If several branches are found,
-            this decides among them. None: either may be the case.
+        pattern: A regular expression that matches the statements which should have run.
+        task: Only the function for this task and its callees are searched. If it is empty, all
+            functions are searched.
+        does: What the statement does, as a phrase for messages, such as "logs a join".
+        is_timeout: Whether a timeout should trigger the step, or None if unknown. It is used to
+            choose between several branches.
     """
 
     peer: int
@@ -42,24 +43,25 @@ class MissingStep(NamedTuple):
 
     @property
     def is_upon_request(self) -> bool:
-        """Whether a replica should do it while it handles a message, and not in its other work."""
+        """Whether a replica should perform this step while it handles a message."""
         return self.task == "serve" and self.is_timeout is None
 
     @property
     def has_shared_helper(self) -> bool:
-        """Whether solutions often have one such statement, in a helper for several purposes."""
+        """Whether solutions often put this statement in a helper that has several callers."""
         return self.pattern == _SENDS or self.does.startswith("calls log")
 
 
 class WrongStep(NamedTuple):
-    """Why did the statement at `place` run on `peer` in `ticks`?"""
+    """A statement at `place` (`file:line`) that wrongly ran on `peer` during `ticks`."""
 
     peer: int
     ticks: range
     place: str
 
 
-#: By defect: pattern, task and words of a step that was due in the tick of the cause.
+#: Maps a defect's id to the `pattern`, `task` and `does` of a step that was due in the cause's
+#: tick.
 _DUE_AT_ONCE = {
     defects.SILENT_INTRODUCER.id: (_SENDS, "receive", "sends a message"),
     defects.NO_JOIN_REQUEST.id: (_SENDS, "join", "sends a message"),
@@ -76,7 +78,7 @@ _DUE_AT_ONCE = {
     defects.NOT_KEPT.id: (_STORES_KEY, "serve", "stores a key"),
     defects.COPY_NOT_KEPT.id: (_STORES_KEY, "serve", "stores a key"),
 }
-#: The same for steps that were due at some time between the first failure and that tick.
+#: Like `_DUE_AT_ONCE`, but for steps that were due between the last failure and the cause's tick.
 _REMOVAL = _LOGS_REMOVAL, "loop", "logs a removal"
 _DUE_AFTER_FAILURE = {
     defects.NOT_TIMED_OUT.id: _REMOVAL,
@@ -85,7 +87,7 @@ _DUE_AFTER_FAILURE = {
     defects.NOT_REPLACED.id: (_SENDS, "ring", "sends a copy"),
     defects.STALE_RING.id: (_STORES_RING, "ring", "changes the ring"),
 }
-#: Defects whose place is a line that should not have run.
+#: The ids of the defects whose location is a line that should not have run.
 _UNWANTED = {
     defect.id
     for defect in (
@@ -96,7 +98,7 @@ _UNWANTED = {
 
 
 def find_question(cause: Cause, live: LiveRun) -> MissingStep | WrongStep | None:
-    """Return what to ask about the code for a cause, or None if no branch can explain it."""
+    """Return the missing or wrong step to trace for `cause`, or None if tracing cannot help."""
     if cause.peer is None or cause.tick is None or cause.kind:
         return None
     peer, tick, kind = cause.peer, cause.tick, live.log.test

@@ -1,4 +1,4 @@
-"""Repeat a live run of C++ with probes, and look up what its statements and conditions did."""
+"""Repeat a C++ run with probes in the code, to record which statements and conditions ran."""
 
 import re
 from collections import Counter, defaultdict
@@ -22,11 +22,11 @@ from ringscope.simulation.play import deferred_gc
 
 
 class Evaluation(NamedTuple):
-    """One evaluation of a part of a condition.
+    """One evaluation of a part of a C++ condition, such as `a < b` in `a < b && c`.
 
     Attributes:
-        position: Its index in the trace.
-        operands: The numbers that it compared, by the student's text of each.
+        position: The index of this evaluation in the trace.
+        operands: Maps the source text of each compared operand to its value.
     """
 
     position: int
@@ -36,12 +36,12 @@ class Evaluation(NamedTuple):
 
 
 class Trace:
-    """What one peer did in some ticks.
+    """The C++ statements and conditions that one peer executed in a range of ticks.
 
     Attributes:
-        order: The statements that ran, each with its position in the trace.
+        order: The statements that ran, as (position in the trace, statement) pairs.
         counts: How often each statement ran.
-        evaluations: By `if` or loop, the evaluations of the parts of its condition.
+        evaluations: For each `if` or loop, the evaluations of the parts of its condition.
     """
 
     def __init__(self, code: Instrumented, events: Sequence[TraceEvent]) -> None:
@@ -62,7 +62,7 @@ class Trace:
 
 
 class CallGraph:
-    """Which statements call which of the student's functions. Overloads count as one function."""
+    """The calls between the functions in a student's C++. Overloads count as one function."""
 
     def __init__(self, statements: Sequence[Statement]) -> None:
         functions = {statement.function for statement in statements}
@@ -75,11 +75,14 @@ class CallGraph:
                 self._callees[statement.function].add(name)
 
     def leading_to(self, function: str) -> set[str]:
-        """Return all functions that call `function`, also indirectly."""
+        """Return the functions that call `function` directly or indirectly.
+
+        The result includes `function` itself if it calls any other function.
+        """
         return {name for name in list(self._callees) if function in self.reachable_from(name)}
 
     def reachable_from(self, function: str) -> set[str]:
-        """Return `function` and all that it calls, also indirectly."""
+        """Return `function` and all functions that it calls directly or indirectly."""
         found, waiting = {function}, [function]
         while waiting:
             new = self._callees[waiting.pop()] - found
@@ -89,7 +92,11 @@ class CallGraph:
 
 
 def instrument(live: LiveRun, file: str) -> Instrumented:
-    """Add probes to the student's files, except those of the assignment that `file` is not in."""
+    """Return a copy of the student's source code with probes added.
+
+    If `file` belongs to `MP2Node`, the files of `MP1Node` get no probes. Otherwise, those of
+    `MP2Node` get none.
+    """
     code = cast(CppCode, live.code)
     sources = code.sources
     assert sources is not None
