@@ -57,17 +57,17 @@ def decide_grading(
     """
     decided, standings = list(reports), []
     for code in dict.fromkeys(scenario.code for scenario in scenarios if scenario.code):
-        own = [scenario for scenario in scenarios if scenario.code is code and has_test(scenario)]
-        if not own or not (explains or needs_confirmation(own[0])):
+        tests = [scenario for scenario in scenarios if scenario.code is code and has_test(scenario)]
+        if not tests or not (explains or needs_confirmation(tests[0])):
             continue
-        worst = worst_of([_only(own, scenarios, report) for report in reports])
-        standing = standing_in(own, worst)
-        if needs_confirmation(own[0]):
+        worst = worst_of([_only(tests, scenarios, report) for report in reports])
+        standing = standing_in(tests, worst)
+        if needs_confirmation(tests[0]):
             from ringscope.grader.confirming.confirm import confirm, with_official_points
 
             seeds, official = [report.seed for report in reports], None
             steps = confirm(
-                standing, own, folders.get(code.reference), seeds, explains=explains, jobs=jobs
+                standing, tests, folders.get(code.reference), seeds, explains=explains, jobs=jobs
             )
             for standing, official in steps:  # noqa: B007 (The last values are the result.)
                 on_progress(standing)

@@ -26,29 +26,29 @@ _NEARLY_FULL = wire.MAX_SENT * 9 // 10
 def find_full_network(inputs: RunInputs) -> Cause | None:
     """Run `inputs`, and return a cause if undelivered messages would fill the course's network."""
     code = cast(CppCode, inputs.scenario.code)
-    left: Counter[tuple[str, bytes]] = Counter()  # Keyed by (kind, sender's call stack).
+    backlog: Counter[tuple[str, bytes]] = Counter()  # Keyed by (kind, sender's call stack).
     running: set[int] = set()
     failed: set[int] = set()
 
     def count(call: CppCall) -> None:
-        left.update((sent.kind, sent.stack) for _, target, sent in call.sent if target in failed)
+        backlog.update((sent.kind, sent.stack) for _, target, sent in call.sent if target in failed)
         for kind, *fields in call.records:
             if kind == wire.REFUSED and 0 <= fields[1] <= wire.MAX_PAYLOAD:
-                left[UNNAMED[0], fields[2]] += 1
+                backlog[UNNAMED[0], fields[2]] += 1
 
     with deferred_gc(), closing(inputs.cluster()) as cluster:
         host = cast(CppHost, cluster.hosting)
         host.watched, host.watcher, host.splits_mp1 = range(inputs.ticks), count, False
-        while not cluster.finished and left.total() < wire.MAX_SENT:
+        while not cluster.finished and backlog.total() < wire.MAX_SENT:
             cluster.step()
             running.update(host.running_peers())
             failed.update(running.difference(host.running_peers()))
         tick = cluster.tick - 1
-    if left.total() < _NEARLY_FULL:
+    if backlog.total() < _NEARLY_FULL:
         return None
-    [((kind, stack), most)] = left.most_common(1)
+    [((kind, stack), most)] = backlog.most_common(1)
     messages = "messages" if kind in UNNAMED else f"{kind} messages"
-    details = f"{most / left.total():.0%} of them are {messages}"
+    details = f"{most / backlog.total():.0%} of them are {messages}"
     places = code.lines.of(stack)
     details += f" sent in {code.lines.origin(stack)}." if places else "."
     # The innermost line is often a helper for all messages, and its caller chooses the target.

@@ -104,9 +104,9 @@ class ControlFlow:
         Returns None if the same block has no such statement.
         """
         if variable := re.match(r"if\s*\([\s!(]*(\w+)\s*[!=)]", guard.code):
-            sets_it = re.compile(rf"\b{variable[1]}\s*=(?!=)(?!\s*(?:true|false)\b)").search
+            assigns = re.compile(rf"\b{variable[1]}\s*=(?!=)(?!\s*(?:true|false)\b)").search
             before = (earlier for earlier in _earlier_siblings(guard) if earlier.kind == "simple")
-            return next((earlier for earlier in before if sets_it(earlier.code)), None)
+            return next((earlier for earlier in before if assigns(earlier.code)), None)
         return None
 
     def find_enablers(self, target: Statement) -> Iterator[Branch]:

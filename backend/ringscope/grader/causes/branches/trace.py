@@ -101,9 +101,9 @@ def instrument(live: LiveRun, file: str) -> Instrumented:
     sources = code.sources
     assert sources is not None
     other = "MP1Node." if basename(file).startswith("MP2Node.") else "MP2Node."
-    own = (path for path in sources.modules if code.lines.own(path, 1))
+    paths = (path for path in sources.modules if code.lines.own(path, 1))
     is_code = re.compile(r"\.(?:c|cc|cpp|cxx|h|hh|hpp)$").search
-    return Instrumented(sources, [p for p in own if is_code(p) and other not in basename(p)])
+    return Instrumented(sources, [p for p in paths if is_code(p) and other not in basename(p)])
 
 
 def record_trace(
