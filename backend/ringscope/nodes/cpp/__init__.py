@@ -1,5 +1,9 @@
-"""A student's folder of C++ for the course's framework, unchanged, as the peers of a run.
+"""Run a student's unchanged C++ solution for the course's framework as the peers of a run.
 
-`folder` reads it, `build` links it with our `driver`, and `process` runs that program.  The host
-that makes its calls is `simulation.hosts.cpp_host`.
+`folder` reads the student's files, and `build` links them with the *driver*, a C++ program in
+`driver/` that replaces the course's `Application`, `EmulNet` and `Log`. `process` runs the result,
+and `peer` turns its output into events. `simulation.hosts.cpp_host` decides which functions to
+call.
+
+The main types are `CppCode` (a solution) and `CppPeer`. Start reading at `code` and `wire`.
 """

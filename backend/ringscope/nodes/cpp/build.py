@@ -1,4 +1,8 @@
-"""Builds a solution with the driver, outside of its folder; only what has changed is compiled."""
+"""Compile a student's C++ solution and link it with Ringscope's driver.
+
+The build happens outside the student's folder, and results are cached so that only changed files
+are compiled again. A *unit* is a source file that is compiled on its own.
+"""
 
 import os
 import re
@@ -26,14 +30,21 @@ from ringscope.system import TOOLCHAIN
 
 DRIVER = Path(__file__).with_name("driver")
 _OF_DRIVER, _OF_GLUE = ("driver.cpp", "seam.h", "system.h"), ("glue.cpp", "seam.h")
-#: Enough to find lines and callers.
+#: The minimum debug information that is needed to find source lines and callers.
 _FOR_LINES = ("-gdwarf-4", "-g1", "-fno-omit-frame-pointer")
-#: What a compiler says of a precompiled header that is older than the system's headers.
+#: Matches the error about a precompiled header that is older than the system's headers.
 _STALE_HEADER = re.compile(r"error: .*(precompiled header|PCH file|AST file)")
 
 
 class Built(NamedTuple):
-    """A `program`, the name of its `compiler`, and by unit the `flags` that it was built with."""
+    """The result of building a C++ solution.
+
+    Attributes:
+        compiler: The compiler's name and version.
+        flags: The compiler flags from the Makefile, for each compiled source file.
+        warnings: Warnings about code that may work here but fail on another machine.
+        slips: Warnings about likely typing mistakes, such as `=` instead of `==`.
+    """
 
     program: Path
     compiler: str
@@ -43,10 +54,14 @@ class Built(NamedTuple):
 
 
 def build(name: str, sources: NodeSources, home: Path | None = None) -> Built:
-    """Return the build of the solution `name`; raises `BuildError`, or `ScenarioError`.
+    """Build the solution called `name`. If the cache cannot be used, try again without it.
 
-    If the cache is to blame for a failure, it builds once more without the cache.
-    home: for a build with variables, the folder in which a debugger is to find the sources.
+    Args:
+        home: If given, make a debug build whose source paths point into this folder.
+
+    Raises:
+        BuildError: If the solution does not compile or link.
+        ScenarioError: If the machine is at fault, such as a missing compiler or a full disk.
     """
     compiler = find_compiler()
     try:
@@ -63,7 +78,10 @@ def build(name: str, sources: NodeSources, home: Path | None = None) -> Built:
 
 
 class _Build:
-    """One attempt, with the cache in `root`; `precompiles`: the standard headers, in 60 MB."""
+    """One attempt to build a solution, using `root` as the cache folder.
+
+    If `precompiles` is set, the standard headers are precompiled, which takes up to 60 MB.
+    """
 
     def __init__(
         self,
@@ -80,7 +98,7 @@ class _Build:
         self._headers: dict[Path, Job] = {}
 
     def result(self) -> Built:
-        """Raises `CompilerError` and `OSError`."""
+        """Build the program unless it is cached. May raise `CompilerError` or `OSError`."""
         program = self._entry(self._ours, self._sources.text, self._home) / "peers"
         if (note := cache.note_on(program)) is None:
             with ScratchFolder() as folder:
@@ -94,9 +112,10 @@ class _Build:
         return Built(program, self._compiler.name, flags, warnings, slips)
 
     def _make(self, program: Path, folder: Path) -> str:
-        """Build in `folder` as its Makefile says; return the program's note.
+        """Build in `folder` with the Makefile's flags, and return the same JSON as `_link`.
 
-        If that names no standard, the code may be written for the course's, as with `throw(int)`.
+        If the build fails and the Makefile names no C++ standard, try again with C++11. Code for
+        the course may use features that were later removed, such as `throw(int)`.
         """
         flags = make_flags(self._sources, folder)
         try:
@@ -108,7 +127,10 @@ class _Build:
             raise
 
     def _link(self, program: Path, folder: Path, flags: dict[str, list[str]]) -> str:
-        """Compile each unit with its `flags`, and link; return the program's note."""
+        """Compile each source file with its `flags`, and link the objects into `program`.
+
+        Returns the flags and the compiler's output as JSON, which is also cached with the program.
+        """
         texts, command = self._sources.modules, self._compiler.command
         if self._home:
             self._debugging = [*variable_flags(self._compiler)]
@@ -142,14 +164,18 @@ class _Build:
             printed = run_jobs(objects, folder)
         made, fixed = (one.made for one in (driver, *objects)), TOOLCHAIN.link_flags
         run_jobs([Job(linked := folder / "linked", [*command, *made, "-pthread", *fixed])], folder)
-        if TOOLCHAIN.has_dwarf_file:  # the cache may drop the objects
+        # Extract the debug information, because the cache may delete the object files later.
+        if TOOLCHAIN.has_dwarf_file:
             run_jobs([Job(program.with_suffix(".dwarf"), ["dsymutil", "--flat", linked])], folder)
         note = msgspec.json.encode([flags, printed]).decode()
         cache.keep(Path(shutil.copy(linked, cache.draft_of(program))), program, note)
         return note
 
     def _unit(self, unit: str | Path, roots: Sequence[str], flags: list[str], *more: str) -> Job:
-        """Return the job for a `unit` that includes the student's files `roots`."""
+        """Return the job that compiles the source file `unit`, with `more` as extra flags.
+
+        The cache key covers the student's files in `roots` and every file that they include.
+        """
         texts, tolerance = self._sources.modules, self._compiler.flags
         command = [*self._compiler.command, *_FOR_LINES, *flags]
         prelude = self._prelude(command)
@@ -165,26 +191,33 @@ class _Build:
         return Job(made, [*command, *more, *places, "-include", prelude, *tolerance, "-c", unit])
 
     def _prelude(self, command: Sequence[str]) -> Path:
-        """Return the header that precedes each unit, and plan to precompile it."""
+        """Write `prelude.h`, which is included before each source file, and return its path.
+
+        If precompiling is enabled, this also adds the job for it to `_headers`.
+        """
         text = self._ours["prelude.h"]
         prelude = self._entry(command, text) / "prelude.h"
         if cache.note_on(prelude) is None:
             (draft := cache.draft_of(prelude)).write_text(text, "utf-8")
-            os.utime(draft, (1e9, 1e9))  # clang refuses a header that seems to have changed
+            # Use a fixed time, because clang rejects a header that seems to have changed.
+            os.utime(draft, (1e9, 1e9))
             cache.keep(draft, prelude)
         if self._precompiles:
-            # Without `-c`, a clang that adds flags for the linker, as conda's does, wants to link.
+            # Without `-c`, a clang that adds its own linker flags (as conda's does) tries to link.
             compiling = [*command, *self._compiler.flags, "-c", "-x", "c++-header", str(prelude)]
             self._headers[prelude] = Job(prelude.with_suffix(".h.gch"), compiling)
         return prelude
 
 
 def variable_flags(compiler: Compiler) -> list[str]:
-    """Return the flags for debug information with types and variables; they change no code."""
+    """Return the flags that add types and variables to the debug information.
+
+    They do not change the generated code.
+    """
     return ["-gdwarf-4", "-g2", *(["-fstandalone-debug"] if "clang" in compiler.name else [])]
 
 
 def include_flags(sources: NodeSources) -> list[str]:
-    """Return the flags with which a compiler finds the headers of a solution."""
+    """Return an `-I` flag for each folder of the solution, starting with that of the main file."""
     folders = dirname(sources.main), *sorted(map(dirname, sources.modules))
     return [f"-I{one or '.'}" for one in dict.fromkeys(folders)]

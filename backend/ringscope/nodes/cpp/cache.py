@@ -1,6 +1,7 @@
-"""Where compiled files are kept for later builds: a folder for each, named after its inputs.
+"""Cache compiled files on disk, each in a folder that is named after a hash of its inputs.
 
-A cache only ever costs time.  Each file has a checksum beside it, and is made again without that.
+A damaged cache can only make a build slower, never wrong. Each file has a `.seal` file next to it,
+which holds a checksum and a text note. A file without a matching checksum is built again.
 """
 
 import os
@@ -15,19 +16,22 @@ from ringscope.nodes.scratch import spare_root
 from ringscope.system.files import cache_folders, is_writable
 
 CACHE_VARIABLE = "RINGSCOPE_CPP_CACHE"
-#: A precompiled header takes up to 60 MB of these bytes, and a program 1 MB.
+#: The size limit of the cache in bytes. A precompiled header takes up to 60 MB, a program 1 MB.
 MAX_CACHE = 300_000_000
 
 
 def cache_root() -> Path:
-    """Return the folder of the cache; if none can be used, `spare_root`."""
+    """Return the first writable cache folder, or a temporary folder if there is none."""
     chosen = [Path(named).absolute()] if (named := os.environ.get(CACHE_VARIABLE)) else []
     usual = (folder / "cpp" for folder in cache_folders(shared=True))
     return next(filter(is_writable, (*chosen, *usual)), None) or spare_root()
 
 
 def entry(*inputs: object, root: Path | None = None) -> Path:
-    """Return the folder for what is made of `inputs`, and mark it as used; raises `OSError`."""
+    """Create and return the cache folder for the key `inputs`, and mark it as recently used.
+
+    `root` overrides the location of the cache. Raises `OSError` if the folder cannot be created.
+    """
     folder = (root or cache_root()) / sha256(repr(inputs).encode()).hexdigest()[:24]
     folder.mkdir(parents=True, exist_ok=True)
     os.utime(folder)
@@ -35,12 +39,12 @@ def entry(*inputs: object, root: Path | None = None) -> Path:
 
 
 def draft_of(path: Path) -> Path:
-    """Return where a file is written, so that no other process reads half of it."""
+    """Return a unique temporary path next to `path`, so that nobody reads a half-written file."""
     return path.with_name(f"{os.urandom(4).hex()}-{path.name}")
 
 
 def keep(draft: Path, path: Path, note: str = "") -> None:
-    """Let a finished `draft` be the file `path`, with a `note` about it."""
+    """Move the finished temporary file `draft` to `path`, and store its checksum and `note`."""
     text = note.encode()
     draft_of_seal = draft_of(seal := _seal_of(path))
     draft_of_seal.write_bytes(_checksum(draft, text) + text)
@@ -49,7 +53,7 @@ def keep(draft: Path, path: Path, note: str = "") -> None:
 
 
 def note_on(path: Path) -> str | None:
-    """Return the note with which a file was kept; None if the file is missing or damaged."""
+    """Return the note stored with a cached file, or None if the file is missing or damaged."""
     with suppress(OSError):
         seal = _seal_of(path).read_bytes()
         if seal[:8] == _checksum(path, seal[8:]):
@@ -58,24 +62,24 @@ def note_on(path: Path) -> str | None:
 
 
 def remember(text: str, *inputs: object) -> None:
-    """Keep a text that this installation has computed from `inputs`, if there is room."""
+    """Cache `text` under the key `inputs` until Ringscope's code changes. Ignore disk errors."""
     with suppress(OSError):
         (draft := draft_of(path := entry(_installation(), *inputs) / "text")).touch()
         keep(draft, path, text)
 
 
 def recall(*inputs: object) -> str | None:
-    """Return what `remember` has kept, if it is still there."""
+    """Return the text that `remember` cached under the key `inputs`, or None if there is none."""
     with suppress(OSError):
         return note_on(entry(_installation(), *inputs) / "text")
     return None
 
 
 def trim(room: int = MAX_CACHE) -> None:
-    """Delete the entries that were used longest ago, until the others fit into `room` bytes."""
+    """Delete the least recently used cache entries until the rest fit into `room` bytes."""
     entries = []
     for folder in cache_root().glob("[0-9a-f]" * 24):
-        with suppress(OSError):  # another process has deleted it
+        with suppress(OSError):  # Another process may have deleted the folder.
             size = 4096 + sum(file.stat().st_size for file in folder.iterdir())
             entries.append((folder.stat().st_mtime_ns, size, folder))
     for _, size, folder in sorted(entries, reverse=True):
@@ -85,7 +89,7 @@ def trim(room: int = MAX_CACHE) -> None:
 
 @cache
 def _installation() -> list[int]:
-    """Return a value that changes with Ringscope's code, also between two releases."""
+    """Return a value that changes whenever any Python file of Ringscope is modified."""
     return sorted(one.stat().st_mtime_ns for one in Path(__file__).parents[2].rglob("*.py"))
 
 

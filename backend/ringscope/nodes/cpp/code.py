@@ -1,4 +1,4 @@
-"""One version of a solution in C++, and what follows from its text."""
+"""Represent one version of a student's C++ solution, with the facts derived from its source."""
 
 import re
 import shlex
@@ -26,11 +26,11 @@ from ringscope.nodes.node import Node
 from ringscope.parallel.locks import once
 from ringscope.protocol.ring import Positions
 
-#: By network, the kind of a message whose own cannot be told.
+#: The fallback kind for a message whose kind is not recognised, indexed by network.
 UNNAMED = ("MP1", "MP2")
 _LOGS_MEMBER = re.compile(r"[.>]\s*logNode(Add|Remove)\b")
-#: The times are longer than any solution's own, so that its own verdict comes first.  Clients begin
-#: when the course's do.
+#: The default scenarios. Their timeouts are longer than those of any solution, so that the
+#: solution's own timeouts expire first. Clients start in the same tick as in the course.
 _DETECTOR = "MAX_NNB: 10\nTICKS: 250\nT_CLEANUP: 50\n\nAT 100 FAIL 4\n"
 _STORE = """MAX_NNB: 10
 TICKS: 250
@@ -48,12 +48,13 @@ AT 200 DELETE coffee
 
 
 class CppCode(NodeCode):
-    """The files of a solution; they are built when `program` is first needed.
+    """A student's C++ solution. It is compiled when its executable is first needed.
 
-    names: for each of the two networks, the names of its messages by their numbers.
-    has_mp1: False for a store that needs a built-in membership.
-    logs_members: it calls `logNodeAdd` and `logNodeRemove`.
-    has_run_away: this process has stopped one of its runs at a limit, or an endless loop.
+    Attributes:
+        names: For each of the two networks (MP1 and MP2), the message names by enum value.
+        has_mp1: False if the solution has only a store, and needs a built-in membership protocol.
+        logs_members: Whether the code calls both `logNodeAdd` and `logNodeRemove`.
+        has_run_away: Whether a run in this process hit a resource limit or an endless loop.
     """
 
     language, has_run_away = "C++", False
@@ -81,7 +82,7 @@ class CppCode(NodeCode):
         code = "".join(map(without_comments, texts.values()))
         self.logs_members = {*_LOGS_MEMBER.findall(code)} == {"Add", "Remove"}
         uses = Counter(re.findall(r"\w+", code))
-        del uses["DUMMYLASTMSGTYPE"]  # it only ends the template's enum
+        del uses["DUMMYLASTMSGTYPE"]  # This name only marks the end of the template's enum.
         self.names = [{n: name for n, name in one.items() if uses[name] > 1} for one in named]
         gossip, of_store = ([*one.values(), UNNAMED[n]] for n, one in enumerate(self.names))
         self._kinds = gossip, of_store if has_store else []
@@ -91,17 +92,20 @@ class CppCode(NodeCode):
 
     @property
     def kinds(self) -> tuple[Sequence[str], Sequence[str]]:
-        """The kinds of MP1's messages, and of MP2's."""
+        """The names of the membership (MP1) message kinds and of the store (MP2) message kinds."""
         return self._kinds
 
     def prepare(self, keys: Sequence[str] = ()) -> None:
-        """Build it, and ask where it puts these keys; raises `ScenarioError` as `program` does."""
+        """Build the solution and, if it has a store, look up the ring positions of `keys`.
+
+        Raises `ScenarioError` if the build fails.
+        """
         self.program()
         if self.operations:
             self._asked.prepare(keys)
 
     def check_takes_members(self) -> None:
-        """Raise `ScenarioError` if a built-in protocol cannot take the place of its MP1."""
+        """Raise `ScenarioError` if the solution cannot run on a built-in membership protocol."""
         if self._takes_members() == [[False]]:
             raise ScenarioError(
                 f"{self.name} cannot play on a built-in membership, which needs the template's "
@@ -110,22 +114,25 @@ class CppCode(NodeCode):
             )
 
     def built(self) -> Built:
-        """Return its build; raises `ScenarioError` with the compiler's errors."""
+        """Build the solution if necessary. Raises `ScenarioError` with any compiler errors."""
         if self._built is None or not self._built.program.is_file():
             self._built = build(self.name, self._sources)
         return self._built
 
     def program(self) -> Path:
-        """Return the program of `built`."""
+        """Return the path of the executable, and build it first if necessary."""
         return self.built().program
 
     @property
     def review(self) -> Review:
-        """What `make` and the course would say.  It takes a second, so a thread may ask ahead."""
+        """The problems that the solution would have with its own `make`, or when it is handed in.
+
+        The first access takes about a second, so a background thread may compute it in advance.
+        """
         return self._review()
 
     def layouts(self, channel: int) -> Sequence[Layout]:
-        """Return the structures that its messages on one of the two networks may have."""
+        """Return the layouts of the C++ structs that may be messages on the network `channel`."""
         if channel not in self._layouts:
             flags, kinds = self.built().flags, self.names[channel].values()
             units = (one for one in flags if basename(one) == f"{UNNAMED[channel]}Node.cpp")
@@ -134,29 +141,32 @@ class CppCode(NodeCode):
         return self._layouts[channel]
 
     def missing_return(self, stack: Sequence[Place]) -> Place | None:
-        """Return the end of a method whose missing `return` may cause a crash with this stack."""
+        """Find the end of a method whose missing `return` may explain a crash at `stack`."""
         return next(missing_returns(self._sources.modules, self.built().warnings, stack), None)
 
     def describe_build(self) -> str:
-        """Return a sentence with the compiler, and the flags from the Makefile."""
+        """Return a sentence that names the compiler and the flags taken from the Makefile."""
         built = self.built()
         flags = shlex.join(dict.fromkeys(chain(*built.flags.values())))
         return f"{self.name} is built with {built.compiler} and {flags}."
 
     def make_error(self) -> str:
-        """Return the first error with which its own `make` fails, if any."""
+        """Return the first error that the student's own `make` would report, or "" if none."""
         return "".join(map(str, self.review.errors[:1]))
 
     def obstacles(self) -> list[str]:
-        """Return why it would not build by `make`, or when it is handed in."""
+        """Return a message for each problem with the student's `make` or with submission."""
         return self.review.obstacles
 
     def warnings(self) -> list[str]:
-        """Return the compiler's warnings that matter."""
+        """Return the compiler's warnings about code that may fail on another machine."""
         return [*map(str, self.built().warnings)]
 
 
 def from_sources(name: str, sources: NodeSources) -> NodeCode:
-    """Return the solution with these files; only for those that the user has named."""
+    """Return the `CppCode` for these files, reusing it if it is already loaded.
+
+    Call this only for files that the user has chosen, because their code will be executed.
+    """
     reference = reference_of(name, sources.text)
     return LOADED.get(reference) or CppCode(reference, sources)

@@ -1,6 +1,6 @@
-"""Finds the compiler, and makes every compiler treat a solution as the course's g++ does.
+"""Find a C++ compiler, and choose flags that make it behave like the course's g++.
 
-The live peers and `grade-program` both build with `Compiler.flags`.
+Both live runs and `grade-program` build with `Compiler.flags`.
 """
 
 import os
@@ -17,9 +17,10 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.nodes.cpp.compiler_warnings import WARNING_FLAGS
 from ringscope.system import TOOLCHAIN, missing_posix
 
-#: The standard if a Makefile names none; each compiler has another default.
+#: The C++ standard to use if a Makefile names none. Compilers differ in their own defaults.
 DEFAULT_STANDARD = "-std=gnu++17"
-#: The family of compilers ("": both), its first version that needs the flags, and the flags.
+#: Flags that make a compiler as lenient as the course's. Each row has the compiler family ("" for
+#: all), the first major version that needs the flags, and the flags.
 _TOLERANCES = (
     # A function may end without `return`, as two in the course's template do.
     ("", 0, "-O0"),
@@ -27,27 +28,27 @@ _TOLERANCES = (
     ("clang", 0, "-fno-strict-return"),
     # An access just outside of an array or a vector often does no harm.
     ("", 0, "-fno-stack-protector -D_GLIBCXX_NO_ASSERTIONS"),
-    # New compilers warn of more, and refuse some code of which the course's g++ only warns.
+    # Newer compilers warn more, and reject some code that the course's g++ only warns about.
     ("", 0, "-Wno-error -Wno-narrowing"),
     ("clang", 0, "-Wno-everything"),
-    # Old libraries had these without being asked.
+    # Older standard libraries provided these by default.
     ("", 0, "-include stdint.h"),
     ("clang", 0, "-D_LIBCPP_ENABLE_CXX17_REMOVED_RANDOM_SHUFFLE"),
-    # A `char` has no sign under Linux on ARM.
+    # On Linux for ARM, `char` is unsigned by default.
     ("", 0, "-fsigned-char"),
 )
 _VERSION = re.compile(r"(?:(Apple )?(clang)|gcc) version ((\d+)[\d.]*)")
 
 
 class Compiler(NamedTuple):
-    """A compiler's `command`, and what it prints for `-v`."""
+    """An installed C++ compiler. `version` is its full output for the option `-v`."""
 
     command: Sequence[str]
     version: str
 
     @property
     def name(self) -> str:
-        """As in `g++ 12.2.0`."""
+        """The compiler's name and version, such as `g++ 12.2.0`, or its command if unrecognised."""
         if (found := _VERSION.search(self.version)) is None:
             return shlex.join(self.command)
         library = " with libc++" if "-stdlib=libc++" in self.command else ""
@@ -55,7 +56,10 @@ class Compiler(NamedTuple):
 
     @property
     def flags(self) -> list[str]:
-        """Its tolerances and the warnings that matter; they follow all other flags."""
+        """The flags that make this compiler as lenient as the course's, and enable useful warnings.
+
+        Put them after all other flags, so that they take precedence.
+        """
         found = _VERSION.search(self.version)
         family, major = (found[2] or "g++", int(found[4])) if found else ("", 0)
         rows = (*_TOLERANCES, *WARNING_FLAGS)
@@ -64,16 +68,16 @@ class Compiler(NamedTuple):
 
 
 def compiler_commands() -> list[list[str]]:
-    """Return the commands to try, in order: the one that `CXX` names, else the usual ones."""
+    """Return the compiler commands to try: `$CXX` if it is set, otherwise g++, clang++ and c++."""
     named = os.environ.get("CXX", "")
     try:
         return [shlex.split(named)] if named.strip() else [["g++"], ["clang++"], ["c++"]]
-    except ValueError:  # a quote is not closed
+    except ValueError:  # The value has an unclosed quote.
         return [[named]]
 
 
 def find_compiler() -> Compiler:
-    """Return the first of `compiler_commands` that runs; raises `ScenarioError`."""
+    """Return the first C++ compiler that can be run. Raises `ScenarioError` if there is none."""
     if refusal := missing_posix("a folder of C++"):
         raise ScenarioError(refusal)
     return _compiler(os.environ.get("CXX", ""), os.environ.get("PATH", ""))
@@ -95,5 +99,8 @@ def _compiler(named: str, _path: str) -> Compiler:
 
 
 def tool_environment(temporary: Path | None = None) -> dict[str, str]:
-    """Return the variables for a compiler, whose messages are read in English."""
+    """Return the environment for a build tool, with English messages so that they can be parsed.
+
+    If `temporary` is given, the tool writes its temporary files into that folder.
+    """
     return {**os.environ, "LC_ALL": "C", **({"TMPDIR": str(temporary)} if temporary else {})}

@@ -1,4 +1,4 @@
-"""Turns what a compiler or linker has printed into sentences with the student's lines."""
+"""Turn compiler and linker output into short error messages that point to the student's code."""
 
 import re
 from collections.abc import Mapping, Sequence
@@ -11,16 +11,16 @@ from ringscope.phrasing import blank_unprintable
 
 _ERROR = re.compile(r"^(.+?):(\d+):(?:\d+:)? (?:fatal )?error: (.*)", re.MULTILINE)
 _PLACE = re.compile(r"([\w+.-]+):(\d+)\b")
-#: As the linkers of Linux and macOS say it.
+#: Matches an undefined symbol in the output of the Linux and macOS linkers.
 _UNDEFINED = re.compile(
     r"^(.*)undefined (?:reference to [`']|symbol: )([^'\n]+)|^( +)\"(.+)\", referenced from",
     re.MULTILINE,
 )
 _TWICE = re.compile(r"^(.*)(?:multiple definition of [`']|duplicate symbol:? '?)([^'\n]+)", re.M)
 _OF_REPLACED = re.compile(r"(Application|EmulNet|Log)::")
-#: As g++ and clang say that `Log.h` lacks a function that the driver defines.
+#: Matches the g++ and clang errors for a function that the driver defines but `Log.h` lacks.
 _OTHER_LOG = re.compile(r"matches 'void Log::(log\w+)|definition of '(log\w+)' does not match")
-#: By the beginning of an error, a cure that the compiler does not name.
+#: Suggested fixes that the compiler does not give itself, by the start of the error message.
 _CURES = dict.fromkeys(
     ("assigning to an array from an initializer list", "array type '"),
     "; assign its elements one by one, or make it a std::array or a vector",
@@ -34,7 +34,10 @@ class _Place(NamedTuple):
 
 
 class Diagnostic(NamedTuple):
-    """What the compiler says about a `line`; `kind`: "error", "hand-in", or a warning's name."""
+    """An error or warning about a line of the student's code.
+
+    `kind` is "error", "hand-in" (a problem after submission), or the name of a compiler warning.
+    """
 
     file: str
     line: int
@@ -46,18 +49,21 @@ class Diagnostic(NamedTuple):
 
 
 class BuildError(ScenarioError):
-    """A solution does not build.  `errors`: those that have a line; the message has them, too."""
+    """Raised when a C++ solution fails to compile or link.
+
+    `errors` lists the errors that have a source line. The message includes the first 20 of them.
+    """
 
     name = ""
     errors: Sequence[Diagnostic] = ()
 
 
 def errors_in(printed: str, sources: NodeSources) -> list[Diagnostic]:
-    """Return the compiler's errors at the student's lines, one for each line."""
+    """Parse the compiler output `printed` into at most one error per line of student code."""
     files = {basename(path): path for path in sources.modules}
     errors, found = [*_ERROR.finditer(printed)], dict[_Place, Diagnostic]()
     for number, error in enumerate(errors):
-        # An error in a template of the library names the student's line before or after it.
+        # For an error inside a library template, the student's line is printed before or after it.
         before = printed[errors[number - 1].end() if number else 0 : error.start()]
         after = printed[error.end() :].partition("error: ")[0]
         required = "\n".join(re.findall(r".*required from here", before)[-1:])
@@ -71,7 +77,7 @@ def errors_in(printed: str, sources: NodeSources) -> list[Diagnostic]:
 
 
 def build_error(name: str, printed: str, sources: NodeSources) -> BuildError:
-    """Return the error for all that was `printed` while the solution `name` was built."""
+    """Return a `BuildError` that explains the compiler or linker output `printed`."""
     own, of_glue = _apart_from_glue(printed)
     errors = errors_in(own, sources) or _other_log(of_glue, sources)
     if not errors and (first := _ERROR.search(own) or _ERROR.search(of_glue)):
@@ -89,7 +95,10 @@ def build_error(name: str, printed: str, sources: NodeSources) -> BuildError:
 
 
 def _other_log(of_glue: str, sources: NodeSources) -> list[Diagnostic]:
-    """Return an error if `Log` is not today's, as that of a first draft of MP2, or that of MP1."""
+    """Return an error if the student's `Log` class does not match the current MP2 template.
+
+    This happens if it comes from MP1, or from an early version of MP2.
+    """
     if (found := _OTHER_LOG.search(of_glue)) is None:
         return []
     function = found[1] or found[2]
@@ -105,7 +114,7 @@ def _other_log(of_glue: str, sources: NodeSources) -> list[Diagnostic]:
 
 
 def _apart_from_glue(printed: str) -> tuple[str, str]:
-    """Split the output where that for `glue.cpp` begins, which is compiled last."""
+    """Split compiler output where the messages for `glue.cpp`, the last file, begin."""
     found = re.search(r"^.*glue\.cpp:", printed, re.MULTILINE)
     return (printed[: found.start()], printed[found.start() :]) if found else (printed, "")
 
@@ -118,7 +127,10 @@ def _error_at(where: _Place, text: str, sources: NodeSources) -> Diagnostic:
 
 
 def _explain_linker(name: str, printed: str, sources: NodeSources) -> tuple[_Place | None, str]:
-    """Return the student's line and what is wrong with it; without a line, the whole message."""
+    """Return the source location of a linker error, and an explanation.
+
+    If the location is None, the explanation is a complete message that names the solution.
+    """
     if missing := _UNDEFINED.search(printed):
         symbol = re.sub(r"\[abi:\w+\]|\(.*", "", missing[2] or missing[4])
         if _OF_REPLACED.match(symbol):
@@ -142,7 +154,7 @@ def _rewritten(name: str, sign: str) -> str:
 
 
 def _place(text: str, files: Mapping[str, str]) -> _Place | None:
-    """Return the first of the student's lines that `text` names."""
+    """Return the first `file:line` in `text` whose file name is a key of `files`, or None."""
     return next(
         (_Place(files[file], int(line)) for file, line in _PLACE.findall(text) if file in files),
         None,
@@ -150,7 +162,10 @@ def _place(text: str, files: Mapping[str, str]) -> _Place | None:
 
 
 def _mention(symbol: str, sources: NodeSources, use: str = r"(?<!\w){}\s*[(;=]") -> _Place | None:
-    """Return the first line of a header, else of any file, with this `use` of `symbol`'s name."""
+    """Return the first line where the unqualified name of `symbol` matches the pattern `use`.
+
+    Files named after the symbol's class are searched first, and headers before other files.
+    """
     owner, _, word = symbol.rpartition("::")
     for path in sorted(sources.modules, key=lambda one: (owner not in one, ".h" not in one, one)):
         text = sources.modules[path]

@@ -1,4 +1,4 @@
-"""The few warnings of a compiler that matter, as sentences with the student's lines."""
+"""Pick the compiler warnings that often indicate real bugs, and reword them for students."""
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
@@ -8,7 +8,8 @@ from ringscope.nodes.cpp.compiler_errors import Diagnostic
 from ringscope.nodes.cpp.missing_returns import is_used
 from ringscope.nodes.cpp.text import FRAMEWORK
 
-#: The family of compilers ("": both), its first version that knows the flags, and the flags.
+#: Each row has the compiler family ("" for all), the first major version that supports the flags,
+#: and the flags.
 WARNING_FLAGS = (
     ("", 0, "-Wreturn-type -Wuninitialized -Wsizeof-pointer-memaccess"),
     ("", 0, "-Wparentheses -Wempty-body -Wunused-value"),
@@ -20,7 +21,8 @@ WARNING_FLAGS = (
 _WARNING = re.compile(r"^(.+?):(\d+):(?:\d+:)? warning: (.*)\[-W([\w-]+)=?\]$", re.MULTILINE)
 _LOCAL = "returns the address of a local variable, which is gone by then"
 _POINTER = "takes the size of a pointer, and not of what it points to"
-#: By the compilers' names: what may work here and fail elsewhere, so that it is always told.
+#: Messages for code that may work here but fail elsewhere, by the compiler's name for the warning.
+#: These warnings are always shown.
 _HAZARDS = {
     "return-type": "ends a function without `return`; built by `make` with g++ 13 or clang, the "
     "program crashes here",
@@ -29,7 +31,8 @@ _HAZARDS = {
     "return-stack-address": _LOCAL,
     "sizeof-pointer-memaccess": _POINTER,
 }
-#: Likewise what may be meant as it is written, and is told only when points are lost.
+#: Messages for likely typing mistakes. The code may be intentional, so these warnings are shown
+#: only if points are lost.
 _SLIPS = {
     "parentheses": "assigns with `=` in a condition, where `==` would compare",
     "empty-body": "has a `;` right after its condition, so what follows runs in any case",
@@ -44,19 +47,26 @@ _SLIPS = {
 
 
 def warnings_in(printed: str, paths: Iterable[str]) -> list[Diagnostic]:
-    """Return the hazards in the student's own files among `paths`, each once."""
+    """Return the warnings in compiler output about code that may fail on another machine.
+
+    Only the files in `paths` count, except for the course's framework. Duplicates are removed.
+    """
     return _found(printed, paths, _HAZARDS)
 
 
 def slips_in(printed: str, paths: Iterable[str]) -> list[Diagnostic]:
-    """Return the likely slips of the pen in them."""
+    """Return the warnings in compiler output about likely typing mistakes, such as `=` for `==`.
+
+    Only the files in `paths` count, except for the course's framework. Duplicates are removed.
+    """
     return _found(printed, paths, _SLIPS)
 
 
 def suspects(warnings: Sequence[Diagnostic], texts: Mapping[str, str]) -> list[Diagnostic]:
-    """Return those that can have cost points.
+    """Return the warnings that may explain lost points. `texts` has the source files by path.
 
-    The template itself has functions without `return`, whose results nobody looks at.
+    A missing `return` counts only if the result is used, because the course's template itself has
+    such functions, whose results are ignored.
     """
     return [
         one._replace(text="This line ends a function without `return`, and its result is used.")
@@ -74,6 +84,7 @@ def _found(printed: str, paths: Iterable[str], known: Mapping[str, str]) -> list
         Diagnostic(own[basename(file)], int(line), kind, f"This line {known[kind]}.")
         for file, line, words, kind in _WARNING.findall(printed)
         if kind in known and basename(file) in own
-        if kind != "parentheses" or "assignment" in words  # it also remarks on `a || b && c`
+        # This warning also covers `a || b && c`, which is not of interest.
+        if kind != "parentheses" or "assignment" in words
     }
     return sorted(found)

@@ -1,8 +1,8 @@
-"""Replays a run under gdb or lldb.
+"""Replay a run of a C++ solution under gdb or lldb.
 
-The driver's only input is its pipe.  So what Ringscope has sent through that, the *tape*, plays the
-run again without Ringscope.  The driver's variables `ringscope_tick`, `ringscope_peer` and
-`ringscope_message` let a breakpoint choose its moment.
+The driver's only input is its pipe. A recording of everything that Ringscope sent through the pipe,
+called the *tape*, therefore repeats the run without Ringscope. Breakpoint conditions use the
+driver's variables `ringscope_tick`, `ringscope_peer` and `ringscope_message`.
 """
 
 import json
@@ -13,16 +13,18 @@ from typing import NamedTuple
 
 from ringscope.system import TOOLCHAIN
 
-#: The files that `write_replay` makes, beside the driver's settings.
+#: The names of the executable, the VS Code configuration and the scripts of a replay.
 PROGRAM, LAUNCH = "peers", "launch.json"
 SCRIPTS: Mapping[str, str] = {"gdb": "stop.gdb", "lldb": "stop.lldb"}
 
 
 class Stop(NamedTuple):
-    """Where a debugger stops: at `location`, a function or `FILE:LINE`; empty: at a crash.
+    """The tick, peer and code location at which the debugger should stop.
 
-    message: the place in the peer's inbox of the message that it must be handling.
-    function: of a crash, the student's function in which it happens.
+    Attributes:
+        location: A function name or `FILE:LINE`. If it is empty, the debugger stops at a crash.
+        message: If given, stop only while the peer handles the message with this inbox index.
+        function: For a crash, the student's function in which it happens.
     """
 
     tick: int
@@ -33,15 +35,18 @@ class Stop(NamedTuple):
 
     @property
     def condition(self) -> str:
-        """The condition of its breakpoint."""
+        """The breakpoint condition, such as `ringscope_tick == 122 && ringscope_peer == 3`."""
         values = {"tick": self.tick, "peer": self.peer, "message": self.message}
         return " && ".join(f"ringscope_{k} == {v}" for k, v in values.items() if v is not None)
 
 
 class Replay(NamedTuple):
-    """All that a run needs to `stop` in a debugger; `conf`: what the student's `Params` reads.
+    """The data needed to repeat a run in a debugger, up to the point `stop`.
 
-    ends_loops: whether a call that never returns has to be ended, as it was in the run.
+    Attributes:
+        tape: All requests that Ringscope sent to the C++ process during the run.
+        conf: The configuration text that the student's `Params` class reads.
+        ends_loops: Whether the driver must abort endless loops, as it did in the original run.
     """
 
     tape: bytes
@@ -52,9 +57,9 @@ class Replay(NamedTuple):
 
 
 def write_replay(replay: Replay, program: Path, folder: Path) -> None:
-    """Fill `folder` with the program, its input, and the files that make each debugger stop."""
+    """Write the executable, its recorded input and the debugger scripts into `folder`."""
     stop = replay.stop
-    (folder / PROGRAM).unlink(missing_ok=True)  # a debugger may still have it open
+    (folder / PROGRAM).unlink(missing_ok=True)  # A debugger may still have the file open.
     shutil.copy(program, folder / PROGRAM)
     if (symbols := program.with_suffix(".dwarf")).exists():
         shutil.copy(symbols, folder / f"{PROGRAM}.dSYM")
@@ -81,24 +86,24 @@ def write_replay(replay: Replay, program: Path, folder: Path) -> None:
 
 
 def debugger_command(name: str) -> list[str]:
-    """Return the command that starts a debugger in the folder of `write_replay`."""
+    """Return the command that starts "gdb" or "lldb". Run it in the folder of `write_replay`."""
     script = ["-quiet", "-x"] if name == "gdb" else ["--source"]
     return [name, *script, SCRIPTS[name], f"./{PROGRAM}"]
 
 
 def installed_debugger() -> str | None:
-    """Return the name of the system's own debugger if it is installed, else of the other one."""
+    """Return "gdb" or "lldb", preferring the platform's default, or None if both are missing."""
     return next(filter(shutil.which, (TOOLCHAIN.debugger, *SCRIPTS)), None)
 
 
 def _launch(folder: Path, breakpoints: Mapping[str, list[str]]) -> str:
-    """Return the configurations for VS Code's extensions C/C++ and CodeLLDB."""
+    """Return the text of `launch.json` for the VS Code extensions C/C++ and CodeLLDB."""
     both = {"request": "launch", "program": str(folder / PROGRAM), "cwd": str(folder)}
     # Setup commands run before the extension loads the program.
     setup = ["-enable-pretty-printing", f'file "{folder / PROGRAM}"', *breakpoints["gdb"]]
     configurations = [
         {"name": "Ringscope (gdb)", "type": "cppdbg", **both, "MIMode": "gdb",
-         "unknownBreakpointHandling": "stop",  # else it shows our breakpoint as an exception
+         "unknownBreakpointHandling": "stop",  # Otherwise it looks like an exception.
          "setupCommands": [{"text": one} for one in setup]},
         {"name": "Ringscope (lldb)", "type": "lldb", **both, "preRunCommands": breakpoints["lldb"]},
     ]  # fmt: skip

@@ -1,4 +1,4 @@
-"""Finds the files of a solution in a folder or zip, and what its Makefile says about them."""
+"""Find the source files of a C++ solution in a folder or zip file, guided by its Makefile."""
 
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -13,12 +13,12 @@ from ringscope.nodes.loading.sources import NodeSources
 from ringscope.phrasing import join_words
 from ringscope.testcases import CPP_FILES, CPP_MAIN, CPP_STORE, solutions_among
 
-#: The framework's files whose place the driver takes.
+#: The files of the course's framework that Ringscope's driver replaces.
 REPLACED = ("Application", "EmulNet", "Log")
-#: The most bytes of all files of a solution.
+#: The maximum total size of a solution's source files, in bytes.
 MAX_BYTES = 900_000
 _UNITS = (".cpp", ".cc", ".cxx")
-#: In the order in which make looks for them.
+#: The names of build files. The Makefiles are in the order in which make looks for them.
 BUILD_FILES = ("GNUmakefile", "makefile", "Makefile", "CMakeLists.txt")
 _MAKE_INCLUDE = re.compile(r"^-?include[ \t]+(\S+)", re.MULTILINE)
 _INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*["<]([^">\n]+)[">]', re.MULTILINE)
@@ -28,10 +28,15 @@ _MAIN = re.compile(r"\bint\s+main\s*\(")
 
 
 def read_solution(path: Path, looked_at: set[Path], more: Sequence[str] = ()) -> NodeSources:
-    """Return the files that the peers are built from; raises `ScenarioError`.
+    """Read the files needed to build the C++ solution in the folder or zip file `path`.
 
-    looked_at: gets each path whose change may change the result.
-    more: the names of further units, which are taken if they lie beside the main file.
+    Args:
+        looked_at: An output parameter. If `path` is a folder, each file that was read is added to
+            this set with its folder, so that the caller can watch them for changes.
+        more: The names of extra source files to include if they are next to the main file.
+
+    Raises:
+        ScenarioError: If `path` cannot be read, or does not hold exactly one usable solution.
     """
     try:
         files = open_tree(path).files
@@ -58,7 +63,7 @@ def read_solution(path: Path, looked_at: set[Path], more: Sequence[str] = ()) ->
         driver = (join(home, f"Application{ending}") for ending in (".h", ".cpp"))
         texts_of_driver = (without_comments(read(one)) for one in driver if one in files)
         if main.endswith(CPP_STORE) or any("MP2Node" in text for text in texts_of_driver):
-            recipe = ""  # MP2 was copied over MP1, and would else be graded as MP1
+            recipe = ""  # MP2 was copied over MP1. With MP1's Makefile, it would be graded as MP1.
     units = [
         name
         for name in files
@@ -72,14 +77,17 @@ def read_solution(path: Path, looked_at: set[Path], more: Sequence[str] = ()) ->
     top = dirname(recipes[0]) if recipes else home
     needed.update(recipes)
     top = next(one for one in upwards(top) if all(one in upwards(name) for name in needed))
-    start = len(top) + bool(top)  # a zip of the folder has the same digest
+    # Strip the common folder, so that a zip file of the solution has the same digest.
+    start = len(top) + bool(top)
     return NodeSources(main[start:], {name[start:]: texts[name] for name in needed})
 
 
 def _check_includes(path: Path, texts: Mapping[str, str]) -> None:
-    """Raise `ScenarioError` if files that were copied out of their framework need it."""
+    """Raise `ScenarioError` if `texts` include framework or node files that are missing."""
     if any(_OWN_FRAMEWORK.search(without_comments(text)) for text in texts.values()):
-        return  # an include of the course's files may be left in a comment, or behind `#if`
+        # The solution has its own framework. An unused include may remain in a comment or behind
+        # `#if`.
+        return
     there = [*map(basename, texts)]
     missing = {*map(basename, _INCLUDE.findall("\n".join(texts.values())))} - {*there}
     own = sorted(one for one in missing if one.startswith(_NODES))
@@ -92,7 +100,7 @@ def _check_includes(path: Path, texts: Mapping[str, str]) -> None:
 
 
 def included(unit: str, files: Mapping[str, object], read: Callable[[str], str]) -> Iterator[str]:
-    """Yield `unit` and those of `files` that it includes, also indirectly."""
+    """Yield the path `unit`, and each path in `files` that it includes directly or indirectly."""
     found, waiting = {unit}, [unit]
     while waiting:
         yield (name := waiting.pop())
@@ -106,14 +114,17 @@ def included(unit: str, files: Mapping[str, object], read: Callable[[str], str])
 
 
 def units_of(sources: NodeSources) -> list[str]:
-    """Return the files that are compiled on their own."""
+    """Return the source files to compile, leaving out any that another file includes."""
     texts = sources.modules
     inner = {basename(one) for text in texts.values() for one in _INCLUDE.findall(text)}
     return sorted(name for name in texts if name.endswith(_UNITS) and basename(name) not in inner)
 
 
 def folder_of(sources: NodeSources, path: Path) -> Path | None:
-    """Return the folder at or below `path` in which the paths of `sources` begin, if unchanged."""
+    """Return the folder on disk, at or below `path`, to which the paths in `sources` are relative.
+
+    Returns None if `path` is not a folder, or if its files no longer match `sources`.
+    """
     with suppress(ScenarioError):
         if path.is_dir() and read_solution(path, set()) == sources:
             main = path / _main_file(path, open_tree(path).files)
@@ -122,9 +133,9 @@ def folder_of(sources: NodeSources, path: Path) -> Path | None:
 
 
 def files_of(sources: NodeSources, path: Path) -> dict[str, UserFile]:
-    """Return all files of the folder or zip that `sources` were read from, also those not built.
+    """Return all files of the folder or zip that `sources` came from, even if they are not built.
 
-    Their paths begin in the same folder as those of `sources`.
+    Their paths are relative to the same folder as the paths in `sources`.
 
     Raises:
         IntakeError, OSError, ScenarioError: If `path` can no longer be read.
@@ -135,7 +146,10 @@ def files_of(sources: NodeSources, path: Path) -> dict[str, UserFile]:
 
 
 def _main_file(path: Path, files: Mapping[str, UserFile]) -> str:
-    """Return the main file of the one solution; of a repository with MP1 and MP2, that of MP2."""
+    """Return the path of the solution's main file. If there are both MP1 and MP2, choose MP2.
+
+    Raises `ScenarioError` if there is no solution, or several for the same assignment.
+    """
     detectors, stores = solutions_among(files)
     if len(detectors) > 1 or len(stores) > 1:
         first, second, *_ = max(detectors, stores, key=len)
@@ -157,7 +171,10 @@ def _main_file(path: Path, files: Mapping[str, UserFile]) -> str:
 
 
 def _is_built(name: str, recipe: str) -> bool:
-    """Return whether a file is part of the peers; a copy that the Makefile leaves out is not."""
+    """Return whether the file `name` should be compiled, given the Makefile text `recipe`.
+
+    If the Makefile lists its source files, any other file, such as a backup copy, is left out.
+    """
     stem, ending = splitext(basename(name))
     if ending not in _UNITS or stem in REPLACED:
         return False
@@ -166,7 +183,7 @@ def _is_built(name: str, recipe: str) -> bool:
 
 
 def is_for_mp1(recipe: str) -> bool:
-    """Return whether a Makefile names all of its files itself, and not that of the store."""
+    """Return whether the Makefile text `recipe` builds MP1Node, and clearly not MP2Node."""
     text = without_remarks(recipe)
     return "MP1Node" in text and not (
         re.search(r"MP2Node|\*\.c", text) or _MAKE_INCLUDE.search(text)
@@ -174,7 +191,7 @@ def is_for_mp1(recipe: str) -> bool:
 
 
 def without_remarks(recipe: str) -> str:
-    """Return a Makefile without its comments."""
+    """Return the Makefile text `recipe` without its comments."""
     return re.sub(r"#.*", "", recipe)
 
 

@@ -1,6 +1,8 @@
-"""What the course's script leaves behind: it submits four files, and builds them with its own.
+"""Find the parts of a solution that are lost when the student hands it in.
 
-The course's files are not here, so they are known only by names and checksums.
+The course's script submits only four files, and builds them with the course's own framework. Any
+change to another file is lost. Ringscope does not ship the framework, so it recognises the original
+code by lists of names and checksums. These cover all known editions of the course.
 """
 
 import re
@@ -24,8 +26,8 @@ _HEADERS = frozenset(
     stdexcept stdio.h stdlib.h string string.h time.h unistd.h unordered_map vector
     """.split()  # noqa: SIM905
 )
-#: What `_declared` finds in the course's headers, in any edition.  One has the last line's names
-#: in `Member.h`.
+#: The names that `_declared` finds in the course's headers, in any edition. One edition declares
+#: the names of the last line in `Member.h`.
 _NAMES = frozenset(
     """
     Address COMMON_H_ CREATE CREATE_TEST CRUDTEST DBG_LOG DEBUGLOG DELETE DELETE_TEST DROP_MSG
@@ -50,9 +52,9 @@ _NAMES = frozenset(
     DUMMYLASTMSGTYPE JOINREP JOINREQ MessageHdr UPDATEREP UPDATEREQ msgType
     """.split()  # noqa: SIM905
 )
-#: The course's sources that a run executes and that its editions have in common, unlike `Params`.
+#: The framework files that a run executes and that all editions share. `Params` differs too much.
 _COMPARED = ("Entry.cpp", "HashTable.cpp", "Member.cpp", "Message.cpp", "Node.cpp")
-#: The CRC-32 of each of their `methods`, in any edition.
+#: The CRC-32 of each method in `_COMPARED`, in any edition.
 _CHECKSUMS = frozenset(
     """
     0036c270 03d2963e 07d77234 0eb043fa 123e6348 1ade76b6 1e8a4337 2940ccfe 2b063d5a 2cb7ee55
@@ -63,9 +65,9 @@ _CHECKSUMS = frozenset(
     daf691ab dbee9ebf df688464 e71b068b eae7e76e eba6c395 fd0d68cf fe539452 fefa44c4
     """.split()  # noqa: SIM905
 )
-#: The course's files that decide how a run goes.  A live run has only `Params` of them.
+#: The framework files that control how a run goes. A live run uses only `Params` from this list.
 _OF_THE_RUN = ("Application", "EmulNet", "Log", "Params")
-#: The CRC-32 of each of their `methods`, and of each of their macros that has a value.
+#: The CRC-32 of each method, and of each macro with a value, in `_OF_THE_RUN`.
 _CHECKSUMS_OF_THE_RUN = frozenset(
     """
     084fd90a 0907d4d5 09550aee 0fde018f 1149dd47 150f86ab 1a6fbe2a 1a9453df 1c39e87e 213b7286
@@ -85,7 +87,7 @@ _MEMBER = re.compile(r"\b(?!return|else|new|delete|using)\w+(?:[ \t>*&]+)([A-Za-
 
 
 def lost_parts(sources: NodeSources) -> Iterator[Diagnostic]:
-    """Yield what the submitted files need, and the course's own files lack."""
+    """Yield a diagnostic for each file or declaration that is needed but would not be handed in."""
     texts = sources.modules
     if not _has_framework(texts):
         return
@@ -112,7 +114,10 @@ def lost_parts(sources: NodeSources) -> Iterator[Diagnostic]:
 
 
 def lost_changes(sources: NodeSources) -> Iterator[Diagnostic]:
-    """Yield the methods in the course's sources that no known edition has in this form."""
+    """Yield a diagnostic for each framework method that the student seems to have changed or added.
+
+    The course uses its own framework files, so these changes are lost when handing in.
+    """
     texts = sources.modules
     compared = (one for one in sorted(texts) if basename(one) in _COMPARED)
     for path in compared if _has_framework(texts) else ():
@@ -126,7 +131,10 @@ def lost_changes(sources: NodeSources) -> Iterator[Diagnostic]:
 
 
 def changes_of_the_run(sources: NodeSources) -> Iterator[tuple[str, int, str]]:
-    """Yield file, line and name of each part of `_OF_THE_RUN` that no known edition has so."""
+    """Yield `(file, line, name)` for each method or macro that differs from the course's original.
+
+    Only the files that control a run are checked: `Application`, `EmulNet`, `Log` and `Params`.
+    """
     texts = sources.modules
     compared = (one for one in sorted(texts) if splitext(basename(one))[0] in _OF_THE_RUN)
     for path in compared if _has_framework(texts) else ():
@@ -136,7 +144,10 @@ def changes_of_the_run(sources: NodeSources) -> Iterator[tuple[str, int, str]]:
 
 
 def with_course_includes(sources: NodeSources) -> NodeSources:
-    """Return the sources with the course's standard headers, if others were added to its files."""
+    """Return `sources` without the standard `#include`s that the student added to framework files.
+
+    This imitates the course's build. If no include was added, `sources` is returned unchanged.
+    """
 
     def original(text: str) -> str:
         return _STANDARD_INCLUDE.sub(lambda found: found[0] if found[1] in _HEADERS else "", text)
@@ -146,7 +157,7 @@ def with_course_includes(sources: NodeSources) -> NodeSources:
     changed = {path: original(texts[path]) for path in texts if is_of_course(path)}
     if changed.items() <= texts.items():
         return sources
-    # An added header may stand in place of one of the course's, as <cstring> for <string.h>.
+    # An added header may have replaced an original one, such as <cstring> for <string.h>.
     usual = "".join(f"#include <{one}>\n" for one in sorted(_HEADERS))
     for path in changed:
         if basename(path) == _LIST_OF_HEADERS:
@@ -159,7 +170,7 @@ def _checksum(code: str) -> str:
 
 
 def _macros(text: str) -> Iterator[tuple[str, int, str]]:
-    """Yield what `methods` does, for the macros that have a value."""
+    """Yield `(name, line, code without whitespace)` for each macro that has a value."""
     for found in _MACRO.finditer(code := without_comments(text)):
         yield found[1], code.count("\n", 0, found.end()) + 1, "".join(found[0].split())
 
@@ -169,14 +180,14 @@ def _has_framework(texts: Mapping[str, str]) -> bool:
 
 
 def is_of_course(path: str) -> bool:
-    """Return whether a file belongs to the course's framework."""
+    """Return whether a file belongs to the course's framework, judging by its name."""
     name = basename(path)
     is_listed = name in (_LIST_OF_HEADERS, "common.h", *BUILD_FILES)
     return is_listed or bool(FRAMEWORK.fullmatch(splitext(name)[0]))
 
 
 def _declared(code: str) -> dict[str, str]:
-    """Return the names that `code` seems to declare, each with the pattern of a use."""
+    """Map each name that `code` seems to declare to a regular expression that matches its uses."""
     constants = (name for one in enums([code]).values() for name in one.values())
     members = {name: rf"(\.|->|::)\s*{name}\b" for name in _MEMBER.findall(code)}
     return members | {name: rf"\b{name}\b" for name in (*_GLOBAL.findall(code), *constants)}

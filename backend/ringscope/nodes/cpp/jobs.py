@@ -1,4 +1,4 @@
-"""Runs the compiler for the files that the cache lacks, on all cores."""
+"""Run compiler commands in parallel, and skip those whose output file is already cached."""
 
 import os
 import signal
@@ -12,25 +12,27 @@ from ringscope.nodes.cpp.cache import draft_of, keep, note_on
 from ringscope.nodes.cpp.compiler import tool_environment
 from ringscope.nodes.cpp.machine import fault_of_machine
 
-#: The most seconds for one command.
+#: How long to wait for one command, in seconds.
 MAX_SECONDS = 120
 
 
 class Job(NamedTuple):
-    """A command that makes the file `made`; the path to write is added to it."""
+    """A command that produces the file `made`. `run_jobs` adds the `-o` option to it."""
 
     made: Path
     command: Sequence[str | Path]
 
 
 class CompilerError(Exception):
-    """Commands have failed; the text is what they have printed."""
+    """Raised when compiler commands fail. The message is their combined output."""
 
 
 def run_jobs(jobs: Sequence[Job], folder: Path) -> str:
-    """Make the files of `jobs` in the working `folder`; return all warnings, also earlier ones.
+    """Run the jobs that are not cached in `folder`, and return the output of all, cached or not.
 
-    Raises `CompilerError` when all have run, and at once `OSError` if the machine is to blame.
+    Raises:
+        CompilerError: If any command fails (after all have run), or if a command times out.
+        OSError: At once, if the machine is at fault, for example because the disk is full.
     """
     said = {job.made: note_on(job.made) for job in jobs}
     waiting = deque({job.made: job for job in jobs if said[job.made] is None}.values())
@@ -49,7 +51,7 @@ def run_jobs(jobs: Sequence[Job], folder: Path) -> str:
             job, draft, process = running[0]
             printed = said[job.made] = _output_of(process)
             if not process.returncode:
-                draft.touch()  # a mere check makes no file
+                draft.touch()  # A syntax check writes no output file.
                 keep(draft, job.made, printed)
             elif why := fault_of_machine(process.returncode, printed):
                 raise OSError(why)

@@ -1,7 +1,8 @@
-"""Reads the fields of a binary message, by the structures in the solution's debug information.
+"""Decode the fields of a binary message, using the structs in the solution's debug information.
 
-`ENsend` only gets bytes.  So a structure is taken for the message if it begins with the message's
-kind, and has its size; else only the header that all messages share is read.
+`ENsend` receives only bytes, so the type of a message has to be guessed. A struct matches if its
+first field is the enum of message kinds, and its size equals that of the message. If there is no
+unique match, only the header that all messages share is decoded.
 """
 
 import re
@@ -25,16 +26,21 @@ from ringscope.nodes.cpp.jobs import CompilerError, Job, run_jobs
 from ringscope.nodes.loading.sources import NodeSources
 from ringscope.nodes.scratch import ScratchFolder
 
-#: As `readelf` and as `dwarfdump` begin an entry, and give one of its attributes.
+#: These match the start of an entry, and an attribute, in the output of `readelf` or `dwarfdump`.
 _ENTRY = re.compile(r" <(\d+)><(\w+)>: .*DW_TAG_(\w+)|0x(\w+): ( *)DW_TAG_(\w+)")
 _ATTRIBUTE = re.compile(r"\s+(?:<\w+>\s+)?DW_AT_(\w+)\s*[:(]\s*(?:\(indirect[^)]*\): )?(.*)")
 _RECORDS = ("structure_type", "class_type")
-#: The most bytes, and the most elements of an array, that are shown.
+#: The maximum number of raw bytes, and of array elements, to show.
 _BYTES, _ELEMENTS = 96, 12
 
 
 class Layout(msgspec.Struct, frozen=True):
-    """A type of `size` bytes.  `parts`: name, offset and type; an array has one, without a name."""
+    """The memory layout of a C++ type of `size` bytes.
+
+    Attributes:
+        parts: `(name, offset, layout)` for each field. An array has one unnamed part, its element.
+        constants: For an enum, its names by value.
+    """
 
     kind: Literal["signed", "unsigned", "float", "pointer", "enum", "record", "array", "unknown"]
     name: str = ""
@@ -59,14 +65,18 @@ class _Entry:
         return int(found[1], base) if found else None
 
 
-#: Made here, since msgspec crashes if two threads decode a class for the first time at once.
+#: Created on import, because msgspec crashes if two threads first decode a class at the same time.
 _decode_layouts = msgspec.json.Decoder(list[Layout]).decode
 
 
 def message_layouts(
     sources: NodeSources, unit: str, flags: Sequence[str], kinds: Collection[str]
 ) -> list[Layout]:
-    """Return the structures of a `unit` that may be messages; it is compiled once more for that."""
+    """Return the layouts of the structs in the source file `unit` that may be messages.
+
+    Such a struct starts with an enum that has all names in `kinds`. Unless the result is cached,
+    the file is compiled again with full debug information. Returns an empty list if that fails.
+    """
     compiler, texts = find_compiler(), sources.modules
     read = sorted((one, texts[one]) for one in included(unit, texts, texts.__getitem__))
     if known := cache.recall(*(inputs := ("layouts", compiler, flags, read, sorted(kinds)))):
@@ -83,7 +93,7 @@ def message_layouts(
 
 
 def _layouts_in(compiled: Path, kinds: Collection[str]) -> list[Layout]:
-    """Return the structures in an object file that begin with an enum which has these `kinds`."""
+    """Return the structs in an object file that start with an enum containing all `kinds`."""
     entries = _entries(compiled)
     names = {one.number("type"): one.name for one in entries.values() if one.tag == "typedef"}
     records = (at for at, one in entries.items() if one.tag in _RECORDS and one.is_global)
@@ -92,9 +102,10 @@ def _layouts_in(compiled: Path, kinds: Collection[str]) -> list[Layout]:
 
 
 def read_message(payload: bytes, layouts: Collection[Layout], sender: str) -> dict[str, str]:
-    """Return the fields of a message as texts, and under "bytes" what no structure explains.
+    """Decode `payload` into a text for each field. Leftover bytes go under the key "bytes", in hex.
 
-    sender: the code that sent it; of several structures with its size, the one named there counts.
+    `sender` is the source code that sent the message. If several layouts have the right size, the
+    struct that this code mentions is used.
     """
     fitting = [one for one in layouts if one.size == len(payload)]
     if len(fitting) > 1:
@@ -164,7 +175,7 @@ def _layout(entries: dict[int, _Entry], at: int | None, name: str = "") -> Layou
             return Layout("array", name, length * element.size, [("", 0, element)])
         case tag if tag in _RECORDS and entry.is_global:
             return Layout("record", name, size, [*_members(entries, entry)])
-        case _:  # such as a vector, whose elements are not in the message
+        case _:  # For example a vector, whose elements are not inside the message.
             return Layout("unknown", name.partition("<")[0], size)
 
 
@@ -186,7 +197,7 @@ def _members(entries: dict[int, _Entry], record: _Entry) -> Iterator[tuple[str, 
 
 
 def _entries(compiled: Path) -> dict[int, _Entry]:
-    """Return the entries of the debug information by their offsets; none without a tool."""
+    """Return an object file's DWARF entries by offset, or {} if no tool can read them."""
     entries: dict[int, _Entry] = {}
     parents: list[_Entry] = []
     for line in _dump(compiled).splitlines():

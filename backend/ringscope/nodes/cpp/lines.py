@@ -1,4 +1,4 @@
-"""Finds the student's lines for the addresses of a stack."""
+"""Map the addresses in a C++ call stack to lines of the student's code."""
 
 import re
 import subprocess
@@ -14,7 +14,7 @@ from ringscope.nodes.loading.sources import NodeSources
 from ringscope.phrasing import blank_unprintable
 from ringscope.system import TOOLCHAIN
 
-#: Where macOS puts a program, unless it moves it by chance.
+#: The address at which macOS loads a program if addresses are not randomised.
 _MAC_BASE = 1 << 32
 _MAC_LINE = re.compile(r"(.*) \(in .*\) \((.*:\d+)\)")
 _HEAD_OF_CLASS = re.compile(r"\s*(typedef\s+)?(struct|class)\b[\w\s:,<>]*(\{[^()]*)?")
@@ -22,7 +22,7 @@ _QUOTED = 160
 
 
 class Place(NamedTuple):
-    """A line of the student's code, in a function that is named without its class."""
+    """A location in the student's code. `function` is the name without its class."""
 
     file: str
     line: int
@@ -33,7 +33,7 @@ class Place(NamedTuple):
 
 
 class Lines:
-    """The lines of a solution; `program` returns its build."""
+    """Looks up and quotes source lines of a solution. `program` returns its executable's path."""
 
     def __init__(self, sources: NodeSources, program: Callable[[], Path]) -> None:
         self._texts, self._program = sources.modules, program
@@ -45,40 +45,46 @@ class Lines:
         self._known: dict[int, Place | None] = {}
 
     def of(self, stack: bytes) -> list[Place]:
-        """Return the student's lines in a stack, innermost first; none without a tool for it."""
+        """Return the locations in `stack` that are in the student's own code, innermost first.
+
+        The result is empty if `addr2line` (or `atos` on macOS) is not installed.
+        """
         addresses = array("I", stack)
         self._look_up(addresses)
         return [place for one in addresses if (place := self._known[one])]
 
     def origin(self, stack: bytes) -> str:
-        """Return a stack as in `updateRing → stabilize, MP2Node.cpp:41`, or nothing."""
+        """Format a stack like `updateRing → stabilize, MP2Node.cpp:41`, or "" if unknown."""
         if not (places := self.of(stack)):
             return ""
         return f"{' → '.join(dict.fromkeys(one.function for one in reversed(places)))}, {places[0]}"
 
     def own(self, file: str, line: int) -> Place | None:
-        """Return a line that another tool names, if it is one of the student's."""
+        """Return a `Place` for `file` and `line`, or None if it is not the student's code."""
         path = self._own.get(basename(file))
         is_there = path is not None and 0 < line <= self._texts[path].count("\n") + 1
         return Place(path, line, "") if path and is_there else None
 
     def quote(self, place: Place) -> str:
-        """Return the text of a line, in backticks."""
+        """Return the source line at `place` in backticks, shortened for use in a message."""
         text = self._texts[place.file].split("\n")[place.line - 1]
         return f"`{blank_unprintable(' '.join(text.split())[:_QUOTED])}`"
 
     def text(self, file: str, line: int) -> str:
-        """Return a line that another tool names, also of the framework; empty if there is none."""
+        """Return a source line of any file, including the framework, or "" if it does not exist."""
         texts = (text for path, text in self._texts.items() if basename(path) == basename(file))
         return "".join(next(texts, "").split("\n")[line - 1 : line])
 
     def before(self, place: Place) -> str:
-        """Return the text of a function up to one of its lines."""
+        """Return the source of the enclosing method, up to and including the line `place`."""
         text = "\n".join(self._texts[place.file].split("\n")[: place.line])
         return text[max(0, text.rfind(f"::{place.function}")) :]
 
     def endless_loop(self, samples: Sequence[bytes]) -> Place | None:
-        """Return the first line of the innermost loop that all these stacks are in."""
+        """Return the first line of the innermost loop that contains all the sampled stacks.
+
+        If no such loop is found, return a sampled line, or None if none is in the student's code.
+        """
         self._look_up(array("I", b"".join(samples)))
         stacks = [places[::-1] for places in map(self.of, samples) if places]
         found: Place | None = None
@@ -98,20 +104,21 @@ class Lines:
             return
         found = dict[int, Place | None].fromkeys(new)
         with suppress(OSError):
-            # An address follows its call, and may belong to the next line.
+            # A return address points after its call, so it may belong to the next line.
             answers = _symbols(self._program(), [one - 1 for one in new])
             for address, (function, where) in zip(new, answers, strict=False):
                 file, _, line = where.partition(" (")[0].rpartition(":")
                 if line.isdecimal() and (place := self.own(file, int(line))):
                     name = re.sub(r"[(\[<].*", "", function).rpartition("::")[2].rpartition(" ")[2]
-                    # The compiler writes some methods itself, and puts them at their class's head.
+                    # Skip compiler-generated methods, whose location is the first line of their
+                    # class.
                     if not _HEAD_OF_CLASS.fullmatch(without_comments(self.text(file, place.line))):
                         found[address] = place._replace(function=name)
         self._known |= found
 
 
 def _symbols(program: Path, addresses: Sequence[int]) -> Iterator[tuple[str, str]]:
-    """Yield function and `file:line` for each address, from the tool that comes with the linker."""
+    """Yield the function name and `file:line` of each address, using `addr2line` or `atos`."""
     if TOOLCHAIN.has_dwarf_file:
         words = [hex(_MAC_BASE + one) for one in addresses]
         for line in _output("atos", "-o", program.with_suffix(".dwarf"), *words):

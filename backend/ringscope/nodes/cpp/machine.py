@@ -1,13 +1,13 @@
-"""Recognises the failures of compilers and programs for which the machine is to blame."""
+"""Recognise when a compiler or program failed because of the machine, such as a full disk."""
 
 import re
 import signal
 
-#: No program dies of these by a mistake of its own.
+#: These signals come from outside, and are never caused by a bug in the program.
 _FROM_OUTSIDE = ("SIGKILL", "SIGTERM", "SIGHUP", "SIGINT")
 NO_ROOM = "it found no room on the disk"
 KILLED = "it was killed from outside, as when memory is short"
-#: By what compilers, make and shells print.
+#: For each reason, a pattern that matches the error messages of compilers, make and shells.
 _SYMPTOMS = {
     NO_ROOM: "No space left on device|Disk quota exceeded|Disc quota exceeded",
     KILLED: r"(Killed|Terminated) signal terminated|(\]|command:|error:) (Killed|Terminated)\b",
@@ -17,7 +17,10 @@ _SYMPTOMS = {
 
 
 def fault_of_machine(code: int, printed: str = "") -> str:
-    """Return why the machine may be to blame for a command that ended with `code`, or ""."""
+    """Return why the machine may have caused a command to fail, or "" if nothing suggests that.
+
+    `code` is the command's return code, and `printed` is its output.
+    """
     if any(-code == getattr(signal, name) for name in _FROM_OUTSIDE):
         return KILLED
     return next((why for why, words in _SYMPTOMS.items() if re.search(words, printed)), "")

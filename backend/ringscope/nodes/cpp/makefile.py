@@ -1,6 +1,7 @@
-"""The flags with which a plain `make` would compile each file of a solution.
+"""Find the flags with which a plain `make` would compile each file of a solution.
 
-`make --dry-run` tells them.  It gets no shell, so no command of the Makefile is run.
+The flags come from `make --dry-run`. Its shell is replaced by `true`, so that no command in the
+Makefile is executed.
 """
 
 import re
@@ -16,26 +17,29 @@ from ringscope.nodes.cpp.compiler import DEFAULT_STANDARD
 from ringscope.nodes.cpp.folder import BUILD_FILES, units_of, without_remarks
 from ringscope.nodes.loading.sources import NodeSources
 
-#: For a folder without a Makefile.
+#: The course's C++ standard, which is used for a folder without a Makefile.
 COURSE_STANDARD = "-std=c++11"
 _MAX_SECONDS = 20
-#: The library's own macros are left out: they change its types, which the driver shares.
+#: The flags to keep. The standard library's macros are dropped, because they change types that the
+#: driver shares with the solution.
 _KEPT = re.compile(r"-[DU](?!_GLIBCXX|_LIBCPP)[A-Za-z_].*|-fpermissive", re.DOTALL)
 _STANDARD = re.compile(r"--?std=((?:c|gnu)\+\+\w\w)")
-#: Lines that count for every target, and not only for one.
+#: Matches the assignments that apply to all targets.
 _ASSIGNMENT = re.compile(r"^(?:\w+ *[:+?]?=|\s*(?:set|add_\w+|target_\w+) *\()(.*)", re.MULTILINE)
-#: At the start of a line, `-include` is a directive of make and no flag of the compiler.
+#: At the start of a line, `-include` is a make directive and not a compiler flag.
 _FORCED_HEADER = re.compile(r'[ \t="]-include\b|precompile_headers')
-#: Read after the Makefile, so that make does not miss the files that the driver replaces.
+#: A fallback rule, so that make does not fail on the missing files that the driver replaces.
 _ANY_FILE = b".DEFAULT:\n\t@:\n"
 
 
 def make_flags(
     sources: NodeSources, folder: Path, standard: str = DEFAULT_STANDARD
 ) -> dict[str, list[str]]:
-    """Return the standard and the macros by unit; `folder` holds a copy of the sources.
+    """Return the Makefile's `-std`, `-D`, `-U` and `-fpermissive` flags for each source file.
 
-    standard: for a unit for which the Makefile names none.
+    Args:
+        folder: A folder that holds a copy of `sources`.
+        standard: The `-std` flag to use if there is a Makefile, but it gives none for a file.
     """
     units = units_of(sources)
     recipe = next((name for name in sources.modules if basename(name) in BUILD_FILES), None)
@@ -51,13 +55,13 @@ def make_flags(
 
 
 def forces_headers(sources: NodeSources) -> bool:
-    """Return whether its recipe has the compiler include headers that the sources do not name."""
+    """Return whether the build file adds headers to the sources, as with `-include`."""
     recipes = (text for name, text in sources.modules.items() if basename(name) in BUILD_FILES)
     return any(_FORCED_HEADER.search(without_remarks(recipe)) for recipe in recipes)
 
 
 def _dry_run(folder: Path, recipe: str) -> list[list[str]]:
-    """Return the words of each command of the default target; none if make cannot tell."""
+    """Return the commands that `make` would run, split into words, or [] if make cannot be used."""
     make, no_shell = shutil.which("make"), shutil.which("true")
     if recipe == "CMakeLists.txt" or not (make and no_shell):
         return []
@@ -73,7 +77,7 @@ def _dry_run(folder: Path, recipe: str) -> list[list[str]]:
 
 
 def _assigned(recipe: str) -> list[str]:
-    """Return the words in the variables of a Makefile, or in the settings of CMake."""
+    """Return the words in a Makefile's variable assignments, or in a CMake file's settings."""
     text = re.sub(r"CMAKE_CXX_STANDARD\s+", "-std=gnu++", without_remarks(recipe))
     values = _ASSIGNMENT.findall(text.replace("\\\n", " "))
     return [word for one in values for word in re.split(r'[\s")]+', one)]

@@ -1,4 +1,4 @@
-"""The messages of a solution: bytes, with their kind, and any text or fields."""
+"""Interpret the raw bytes that a C++ solution sends: their kind, and their text or fields."""
 
 import re
 from typing import Any
@@ -10,20 +10,20 @@ from ringscope.nodes.values import shorten
 from ringscope.phrasing import blank_unprintable
 
 _TEXT = re.compile(rb"[ -~\n\t\xc2-\xf4][ -~\n\t\x80-\xf4]*\0?")
-#: What `Message::toString` writes: transID, sender, kind, and the rest.
+#: Matches the output of `Message::toString`: transID, sender, kind and the next field.
 _COURSE_TEXT = re.compile(rb"(-?\d+)::-?\d+:-?\d+::(\d+)::(.*?)(?:::|\Z)", re.DOTALL)
 _FIRST_NUMBER = re.compile(rb"\d{1,2}\b")
-#: Its first kinds, from CREATE to DELETE, have a key.
+#: The first four message kinds, from CREATE to DELETE, have a key.
 _WITH_KEY = 4
-#: The most characters of a field.
+#: The maximum number of characters to show of one field.
 _SHOWN = 800
-#: By its kind, the fields of that text after the first three.
+#: The fields that follow the first three in `Message::toString`, by message kind.
 _FIELDS = dict.fromkeys("02", ("key", "value", "replica")) | dict.fromkeys("13", ("key",))
 _FIELDS |= {"4": ("success",), "5": ("value",)}
 
 
 def named_parts(text: str) -> dict[str, str]:
-    """Return the fields in a text of the course's `Message::toString`; none if it is another."""
+    """Split the output of the course's `Message::toString` into fields, or return {}."""
     parts = text.split("::")
     names = "transID", "fromAddr", "type", *_FIELDS.get("".join(parts[2:3]), ())
     is_usual = len(names) == len(parts) > 3 and _COURSE_TEXT.match(text.encode())
@@ -31,11 +31,13 @@ def named_parts(text: str) -> dict[str, str]:
 
 
 class CppMessage:
-    """What was given to `ENsend` on the network `channel`; see `emulnet.message.Message`.
+    """A message that C++ code passed to `ENsend`. Implements `emulnet.message.Message`.
 
-    payload: may contain addresses and padding, so it is never compared unless it is text.
-    stack: the calls that sent it.
-    transaction: the client operation that was being handled when it was sent.
+    Attributes:
+        channel: The network that carries the message, `wire.MP1` or `wire.MP2`.
+        payload: The raw bytes. They may contain pointers and padding, so only text is compared.
+        stack: The call stack at the time of sending.
+        transaction: The client operation that the sender was handling, or 0 for none.
     """
 
     __slots__ = ("channel", "code", "payload", "stack", "transaction")
@@ -48,7 +50,10 @@ class CppMessage:
 
     @property
     def kind(self) -> str:
-        """The name in the student's enum for its first number, or for the type in MP2's text."""
+        """The name of the message's type in the student's enum, or "MP1" or "MP2" if it is unknown.
+
+        The type is the first number in the payload, or the type field of `Message::toString`.
+        """
         payload, names = self.payload, self.code.names[self.channel]
         if self.channel == MP2 and (found := _COURSE_TEXT.match(payload)):
             number = int(found[2])
@@ -59,25 +64,26 @@ class CppMessage:
 
     @property
     def keys(self) -> tuple[str, ...]:
-        """Its key, if it has the framework's text."""
+        """A tuple with the key of a request in the course's text format. Otherwise empty."""
         found = _COURSE_TEXT.match(self.payload) if self.channel == MP2 else None
         return (found[3].decode(errors="replace"),) if found and int(found[2]) < _WITH_KEY else ()
 
     @property
     def own_transaction(self) -> int | None:
-        """The student's `transID`, if it has the framework's text."""
+        """The `transID` in the payload, or None if it is not in the course's text format."""
         return int(found[1]) if (found := _COURSE_TEXT.match(self.payload)) else None
 
     def fields(self) -> dict[str, Any]:
-        """Return its text, or else its size."""
+        """Return `{"text": ...}` for a printable payload, and `{"bytes": size}` otherwise."""
         if len(self.payload) > 1 and _TEXT.fullmatch(self.payload):
             return {"text": self.payload.rstrip(b"\0").decode(errors="replace")}
         return {"bytes": len(self.payload)}
 
     def contents(self) -> dict[str, str]:
-        """Return its fields by name, as far as they can be told, and else its bytes.
+        """Return the decoded fields by name, with any bytes that cannot be decoded in hex.
 
-        Only for people: the first call compiles, and padding or unset fields may show.
+        Use this only for display. The first call may run the compiler, and the result may contain
+        padding or uninitialised values.
         """
         if text := self.fields().get("text"):
             return named_parts(text) or {"text": text}
@@ -85,17 +91,17 @@ class CppMessage:
         return read_message(self.payload, self.code.layouts(self.channel), sender)
 
     def state_for_hash(self) -> object:
-        """Return the state that `state_hash` covers."""
+        """Return the parts of the message that go into the hash of the run's state."""
         return self.kind, self.transaction, self.fields()
 
     def details(self) -> str:
-        """Return it like `text`, with its `contents`."""
+        """Describe the message with its kind, size, decoded fields and the code that sent it."""
         fields = ", ".join(f"{name}={value[:_SHOWN]}" for name, value in self.contents().items())
         parts = f"{len(self.payload)} bytes", fields, self.code.lines.origin(self.stack)
         return f"{self.kind} ({blank_unprintable('; '.join(filter(None, parts)))})"
 
     def text(self) -> str:
-        """Return it as in `PING (40 bytes; nodeLoop → ping, MP1Node.cpp:323)`."""
+        """Return a summary such as `PING (40 bytes; nodeLoop → ping, MP1Node.cpp:323)`."""
         text = self.fields().get("text")
         content = f"{len(self.payload)} bytes" if text is None else shorten(repr(text))
         origin = self.code.lines.origin(self.stack)

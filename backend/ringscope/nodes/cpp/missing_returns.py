@@ -1,7 +1,7 @@
-"""Finds the missing `return` that matters, such as the one behind a crash.
+"""Find a missing `return` statement that causes real harm, such as a crash.
 
-The template's `readKey` has none.  Its caller gets a string that was never made, and crashes some
-lines later.
+For example, `readKey` in the course's template has no `return`. Its caller gets a string that was
+never constructed, and crashes a few lines later.
 """
 
 import re
@@ -11,14 +11,18 @@ from ringscope.nodes.cpp.compiler_errors import Diagnostic
 from ringscope.nodes.cpp.lines import Place
 from ringscope.nodes.cpp.text import methods, without_comments
 
-#: A number that was never set crashes nothing, and most solutions return some.
+#: Matches return types that are strings, pointers, references or templates. A missing number causes
+#: no crash, and most solutions have functions that fail to return one.
 _OBJECT = re.compile(r"string|[*&<]")
 
 
 def missing_returns(
     texts: Mapping[str, str], warnings: Sequence[Diagnostic], stack: Sequence[Place]
 ) -> Iterator[Place]:
-    """Yield the ends of methods that fail to return an object to a function in `stack`."""
+    """Yield the last line of each method whose missing `return` may explain a crash at `stack`.
+
+    Such a method should return an object, and is called by a function in `stack`.
+    """
     callers = "".join(_method_at(texts.get(one.file, ""), one.line)[2] for one in stack)
     for warning in warnings:
         if warning.kind == "return-type":
@@ -29,14 +33,14 @@ def missing_returns(
 
 
 def is_used(texts: Mapping[str, str], warning: Diagnostic) -> bool:
-    """Return whether a caller looks at the result of the method that lacks a `return`."""
+    """Return whether any caller uses the result of the method whose `return` is missing."""
     name = _method_at(texts[warning.file], warning.line)[1]
     use = re.compile(rf"[=(,!&|?<]\s*(?:\w+\s*(?:->|\.)\s*)?{re.escape(name)}\s*\(")
     return bool(name) and any(use.search(without_comments(text)) for text in texts.values())
 
 
 def _method_at(text: str, line: int) -> tuple[str, str, str]:
-    """Return result type, name and remaining code of the last method that begins by a line."""
+    """Return `(return type, name, remaining code)` of the last method that starts by `line`."""
     for name, first, code in reversed([*methods(text)]):
         if first <= line:
             returned, _, rest = code.partition(name)

@@ -1,4 +1,4 @@
-"""One peer of a solution, as far as Ringscope knows it: turns the driver's records into events."""
+"""Track one peer of a C++ solution, and turn the records that the driver reports into events."""
 
 from collections.abc import Callable, Sequence
 from itertools import dropwhile
@@ -26,32 +26,35 @@ from ringscope.protocol.store.messages import QueryRequest
 
 
 class CppEnvironment(Protocol):
-    """What the peers of a run share; see `simulation.hosts.cpp_host`."""
+    """The state and services that all C++ peers of a run share. `CppHost` implements this."""
 
     code: CppCode
     clients: LoggedClients
     clock: Callable[[int], int]
     is_watched: bool
     reports_prints: bool
-    #: The calls of clients in this tick, each with its operation.
+    #: The client calls that are waiting to be made, each with the number of its operation.
     requests: list[tuple[wire.Call, int]]
 
     def emit(self, event: AnyEvent) -> None:
         """Report an event."""
 
     def take_members(self, now: int, peer: int, members: set[int], has_joined: bool) -> None:
-        """Take over the member list of a peer."""
+        """Record `members` as the current member list of `peer`."""
 
     def on_error(self, error: NodeFailed) -> None:
-        """Report a crash."""
+        """Report that a peer's code has crashed."""
 
 
 class CppPeer(StoreWatcher):
-    """A peer from a start to the next stop, as a `HostedNode`; the host makes its calls.
+    """Ringscope's view of one C++ peer, from a start to the next stop. Implements `HostedNode`.
 
-    transaction: the operation that the current call is for; 0: none.
-    handled: the message that it handles, if any.
-    table: its `hashTable`, with the entries as they are.
+    The host calls the C++ code, and passes the resulting records to `on_record`.
+
+    Attributes:
+        transaction: The client operation that the current call belongs to, or 0 for none.
+        handled: The message that the peer is handling, if any.
+        table: A copy of the peer's `hashTable`, with the entries as the student's code wrote them.
     """
 
     may_say_goodbye = True
@@ -64,33 +67,36 @@ class CppPeer(StoreWatcher):
         self.now = self.step = self.transaction = 0
         self.handled: Envelope[CppMessage] | None = None
         self.table: dict[str, str] = {}
-        self._line = ""  # printed, and not ended yet
+        self._line = ""  # Printed text that has no newline yet.
         self._refused: set[bytes] = set()
 
     # --- for the host -----------------------------------------------------------------------
 
     @property
     def disk(self) -> dict[str, Any]:
-        """The values in its hash table, which a restart with `KEEP` gives back."""
+        """The values in the peer's hash table, which a restart with `KEEP` restores."""
         return {key: copy.value for key, copy in self.copies.items()}
 
     @property
     def is_idle(self) -> bool:
-        """Always: the course's peers do nothing after `finishUpThisNode`."""
+        """Always True, because the course's peers have no work left after `finishUpThisNode`."""
         return True
 
     def state_for_hash(self) -> object:
-        """Return the state that `state_hash` covers; all else is in the program."""
+        """Return the members and stored values. All other state is inside the C++ process."""
         return sorted(self.members), self.disk
 
     def restore_from_disk(self, now: int, disk: dict[str, Any]) -> None:
-        """Let it start with the hash table of its last crash."""
+        """Make the peer start with the hash table that it had when it crashed.
+
+        `disk` is ignored, because the driver keeps its own copy of the table.
+        """
         self.keeps_keys = True
 
     def start_operation(
         self, now: int, request: QueryRequest, shown: str | None, ring: Ring, quorum: int
     ) -> int:
-        """Queue the call of the operation's function; return the tick that makes it."""
+        """Queue a call such as `clientCreate`, and return `now`, the tick to make it in."""
         number, kind, key, value = request.transaction, request.kind, request.key, request.value
         replicas = ring.replicas(key)
         started = OperationStarted(now, number, kind, key, shown, self._peer, replicas, quorum)
@@ -101,23 +107,23 @@ class CppPeer(StoreWatcher):
         return now
 
     def leave(self, now: int, deadline: int) -> None:
-        """Let `finishUpThisNode` be its next turn."""
+        """Make the peer call `finishUpThisNode` in its next turn."""
         self.is_leaving = True
 
     def abort_pending(self, now: int) -> None:
-        """Report the operations that wait here as `lost`: this peer is going down."""
+        """End all operations that this peer coordinates as `lost`, because it is going down."""
         for transaction in self._clients.waiting_at(self._peer):
             self._clients.end(now, transaction, "lost")
 
     def end_line(self) -> None:
-        """Report what it has printed without a newline."""
+        """Report any printed text that is still waiting for a newline."""
         if self._line:
             self._on_printed(b"\n")
 
     # --- records ----------------------------------------------------------------------------
 
     def on_record(self, record: wire.Record) -> None:
-        """Report what happened in the current call."""
+        """Handle one record from the driver, such as a log line or a crash, and emit its events."""
         _HANDLERS[record[0]](self, *record[1:])
 
     def _log(self, address: bytes, text: str) -> None:
@@ -125,7 +131,7 @@ class CppPeer(StoreWatcher):
 
     def _on_text(self, address: bytes, raw: bytes, _stack: bytes) -> None:
         text = text_of(raw)
-        if not text.startswith("#STATSLOG#"):  # that goes to another file
+        if not text.startswith("#STATSLOG#"):  # The course writes these lines to stats.log.
             self._log(address, text)
         if self._host.reports_prints:
             self._emit(NodePrinted(self.now, self._peer, " ".join(text.split())))
@@ -136,7 +142,10 @@ class CppPeer(StoreWatcher):
             self._emit(NodePrinted(self.now, self._peer, line.rstrip()))
 
     def _on_member(self, address: bytes, member: bytes, is_added: int, _stack: bytes) -> None:
-        """Member lists follow the log, as the course's grader does; `memberList` may differ."""
+        """Log a join or removal, and update the member list.
+
+        Like the course's grader, this trusts the log even if the student's `memberList` differs.
+        """
         what = "joined" if is_added else "removed"
         self._log(address, f"Node {_address(member)} {what} at time {self._host.clock(self._peer)}")
         if self._host.code.logs_members:
@@ -180,7 +189,7 @@ class CppPeer(StoreWatcher):
             return
         writer = clients.writes.get((key, value))
         number = writer.started.transaction if writer else -1
-        # What changes after all messages are handled belongs to none of them.
+        # A change after the last message belongs to no message, so any recent write may explain it.
         is_late = self.step == wire.CHECK_MESSAGES and self.handled is None
         is_write = number == self.transaction or (is_late and number in clients.recent)
         self._change(self.now, key, value, writer, is_write)
@@ -196,7 +205,7 @@ class CppPeer(StoreWatcher):
         self._emit(NodeSaid(self.now, self._peer, f"The message{where} is lost: it {why}."))
 
     def _task(self) -> str:
-        """Return what the current call handles, in words."""
+        """Describe the message or operation that the current call handles, or return "" if none."""
         if self.handled is not None:
             return f"{self.handled[2].text()} from peer {self.handled[0]}"
         if call := self._clients.recent.get(self.transaction):
@@ -237,7 +246,7 @@ _HANDLERS: dict[int, Callable[..., None]] = {
 
 
 class LoggedMember(NamedTuple):
-    """A call of `logNodeAdd` or `logNodeRemove`; `CppCode.lines` reads its `stack`."""
+    """A call of `logNodeAdd` or `logNodeRemove`. Use `CppCode.lines` to decode its `stack`."""
 
     member: int
     is_added: bool
@@ -245,7 +254,7 @@ class LoggedMember(NamedTuple):
 
 
 def logged_members(records: Sequence[wire.Record]) -> list[LoggedMember]:
-    """Return the joins and removals that one call has logged, in order."""
+    """Return the logged joins and removals among the driver's `records`, in order."""
     return [
         LoggedMember(int.from_bytes(one[2][:4], "little"), bool(one[3]), one[4])
         for one in records
@@ -254,6 +263,6 @@ def logged_members(records: Sequence[wire.Record]) -> list[LoggedMember]:
 
 
 def _address(raw: bytes) -> str:
-    """Return the six bytes of an `Address` as the log has them."""
+    """Format the six bytes of a C++ `Address` as in the course's log, such as `3.0.0.0:0`."""
     port = int.from_bytes(raw[4:], "little", signed=True)
     return f"{raw[0]}.{raw[1]}.{raw[2]}.{raw[3]}:{port}"

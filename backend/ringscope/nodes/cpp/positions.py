@@ -1,6 +1,7 @@
-"""Where a solution puts peers and keys on its ring.
+"""Find out where a C++ solution places peers and keys on its ring.
 
-The course's `std::hash` differs between libraries, and a student may change it: so it is asked.
+The course uses `std::hash`, which differs between libraries, and students may replace it. So the
+positions are computed by running the solution's own hash functions.
 """
 
 from collections.abc import Callable, Sequence
@@ -10,12 +11,15 @@ from ringscope.nodes.cpp import wire
 from ringscope.nodes.cpp.process import ask
 from ringscope.protocol.ring import CACHED_KEYS, FULL_CIRCLE
 
-#: Peers whose positions are asked for at once.
+#: The number of peers whose positions are computed in one request.
 _BATCH = 256
 
 
 class AskedPositions:
-    """The positions that `program` gives; 0 if it crashes at that."""
+    """Computes and caches ring positions by running the solution's hash functions.
+
+    If the solution crashes, the remaining positions of that request are 0.
+    """
 
     def __init__(self, program: Callable[[], Path]) -> None:
         self._program = program
@@ -23,20 +27,20 @@ class AskedPositions:
         self._keys: dict[str, int] = {}
 
     def of_peer(self, peer: int, count: int = 1) -> tuple[int, ...]:
-        """Return the one position of a peer."""
+        """Return the ring position of `peer` as a tuple with one element. `count` is ignored."""
         if peer not in self._peers:
             peers = range(peer - peer % _BATCH, peer - peer % _BATCH + _BATCH)
             self._peers |= zip(peers, self._ask(wire.PLACE_PEER, [*map(str, peers)]), strict=True)
         return (self._peers[peer],)
 
     def of_key(self, key: str) -> int:
-        """Return the position of a key."""
+        """Return the ring position of `key`."""
         if key not in self._keys:
             self.prepare([key])
         return self._keys[key]
 
     def prepare(self, keys: Sequence[str]) -> None:
-        """Ask for many keys at once, since each question starts a process."""
+        """Cache the positions of many keys at once, because each request starts a process."""
         if new := [*dict.fromkeys(key for key in keys if key not in self._keys)]:
             if len(self._keys) > 8 * CACHED_KEYS:
                 self._keys, new = {}, [*keys]

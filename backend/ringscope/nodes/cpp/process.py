@@ -1,4 +1,4 @@
-"""The process in which all peers of one run live."""
+"""Start the child process that runs all C++ peers of one run, and exchange requests with it."""
 
 import os
 import select
@@ -18,12 +18,13 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.nodes.cpp.machine import fault_of_machine
 from ringscope.nodes.cpp.wire import ANSWER, CONSTRUCT, Call, Record
 
-#: The driver ends a call that computes too long; this limit is for one that waits.
+#: The seconds to wait for a reply. This catches calls that block, as the driver itself aborts calls
+#: that use too much processor time.
 MAX_SECONDS = 60
-#: The driver's exit code if the system refuses its buffers.
+#: The driver's exit code if it cannot allocate its buffers.
 _NO_MEMORY = 71
 _LIBRARY_PATHS = ("LD_LIBRARY_PATH", "DYLD_LIBRARY_PATH")
-#: For the C libraries of Linux and macOS: fill new and freed memory.
+#: These variables make the C libraries of Linux and macOS fill new and freed memory with a pattern.
 _SCRAMBLING = {
     "MALLOC_PERTURB_": "90",
     "GLIBC_TUNABLES": "glibc.malloc.tcache_count=0",
@@ -34,13 +35,14 @@ _encode, _decode = msgspec.msgpack.Encoder().encode, msgspec.msgpack.Decoder(lis
 
 
 class Launch(NamedTuple):
-    """How a program is started.
+    """Options for starting the process of a C++ solution.
 
-    is_scrambled: with other addresses, and other values in uninitialised memory.
-    tool: a command that runs it, and makes it much slower.
-    tapes: if it is given, each process adds a list with the requests that it gets.
-    program: a build with probes, which runs in place of the solution's own.
-    trace: the file into which these probes write; see `tracing.py`.
+    Attributes:
+        is_scrambled: Use different addresses, and different values in uninitialised memory.
+        tool: A command such as valgrind to run the program under. This relaxes the driver's limits.
+        tapes: If given, each process appends a list that records all requests sent to it.
+        program: An instrumented executable to run instead of the solution's own.
+        trace: The file to which the instrumented executable writes its trace (see `tracing.py`).
     """
 
     is_scrambled: bool = False
@@ -51,13 +53,14 @@ class Launch(NamedTuple):
 
 
 class ProcessEndedError(Exception):
-    """The process has ended, or does not answer; the text says which."""
+    """Raised when the C++ process has exited or does not respond. The message says which."""
 
 
 class Process:
-    """A running `program`, in a folder of its own that has `conf` for the student's `setparams`.
+    """A child process that runs `program` in its own temporary folder.
 
-    It ends with `close`, else when nothing refers to it any more, or with this process.
+    `conf` is written to a file there, which the student's `setparams` reads. The process is killed
+    by `close`, when this object is garbage collected, or when Python exits.
     """
 
     def __init__(self, program: Path, seed: int, conf: str, launch: Launch) -> None:
@@ -66,7 +69,7 @@ class Process:
         except OSError as error:
             raise _not_started(error) from error
         (its_in, self._to), (self._back, its_out) = os.pipe(), os.pipe()
-        # The lengths of these move the stack, so they must be the same in each run.
+        # The size of the environment shifts stack addresses, so pad all values to a fixed length.
         settings = {"FROM": its_in, "TO": its_out, "SEED": seed % 2**64}
         settings |= {"SCRAMBLED": launch.is_scrambled, "TOOL": bool(launch.tool)}
         variables = {f"RINGSCOPE_{name}": f"{value:020}" for name, value in settings.items()}
@@ -105,9 +108,13 @@ class Process:
     def exchange(
         self, now: int, peers: int, options: int, calls: Sequence[Call], scale: int = 0
     ) -> list[Record]:
-        """Have the calls made, and return what happened; raises `ProcessEndedError`.
+        """Execute `calls` in the process, and return the records of what happened.
 
-        Raises `ScenarioError` if the machine has ended the process, so that no peer is blamed.
+        The module `wire` describes the arguments and the records.
+
+        Raises:
+            ProcessEndedError: If the process has exited or does not respond.
+            ScenarioError: If the machine ended the process, so that no peer is to blame.
         """
         request = _encode((now, peers, options, scale, calls))
         request = len(request).to_bytes(4) + request
@@ -126,7 +133,8 @@ class Process:
             raise ProcessEndedError("has ended, probably because memory is damaged") from None
 
     def _check_machine(self) -> None:
-        with suppress(subprocess.TimeoutExpired):  # it lives, and has written nonsense
+        # On a timeout, the process is alive but sent an invalid reply.
+        with suppress(subprocess.TimeoutExpired):
             code = self._processes[0].wait(1)
             if why := "it got too little memory" if code == _NO_MEMORY else fault_of_machine(code):
                 self.close()
@@ -136,9 +144,9 @@ class Process:
                 )
 
     def _read(self) -> bytes:
-        if self._answers:  # `select` takes no large numbers of files
+        if self._answers:  # Prefer `poll`, because `select` rejects high file descriptors.
             is_ready = bool(self._answers.poll(1000 * MAX_SECONDS))
-        else:  # as in the server, which must not block
+        else:  # In the server, which must not block, only `select` is available.
             is_ready = bool(select.select([self._back], [], [], MAX_SECONDS)[0])
         if not is_ready:
             raise ProcessEndedError(f"has not answered for {MAX_SECONDS} seconds")
@@ -148,9 +156,9 @@ class Process:
 
 
 def ask(program: Path, calls: Sequence[Call], options: int = 0) -> list[list[int]]:
-    """Return the answers of a new peer 1 to `calls`, as far as it gets without a crash.
+    """Execute `calls` on a fresh peer 1, and return their answers up to the first crash.
 
-    It has a process of its own: in that of a run, a question would change the memory.
+    This starts a separate process, because the calls would change the memory of a run's process.
     """
     process = Process(program, 0, "MAX_NNB: 10\nCRUD_TEST: CREATE\n", Launch())
     try:
@@ -172,10 +180,11 @@ def _not_started(error: OSError) -> ScenarioError:
 def _end(owner: int, processes: "list[subprocess.Popen[bytes]]", folder: str, *pipes: int) -> None:
     for pipe in pipes:
         os.close(pipe)
-    if os.getpid() != owner:  # a forked copy
+    if os.getpid() != owner:  # A forked child must not kill its parent's processes.
         return
     for process in processes:
         with suppress(ProcessLookupError, PermissionError):
-            os.killpg(process.pid, signal.SIGKILL)  # with any that the student's code has started
+            # Kill the whole group, including any process that the student's code has started.
+            os.killpg(process.pid, signal.SIGKILL)
         process.wait()
     shutil.rmtree(folder, ignore_errors=True)

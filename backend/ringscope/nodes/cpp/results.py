@@ -1,4 +1,8 @@
-"""Tells which client operation a logged result is about, and what it claims."""
+"""Match the results that a C++ solution logs to client operations, and decide their outcomes.
+
+A solution reports results only through its log, with its own transaction ids. Its "fail" is also
+ambiguous: it may mean that the key is missing, or that too few replicas answered.
+"""
 
 import re
 from collections import defaultdict
@@ -17,24 +21,29 @@ from ringscope.events import (
 from ringscope.nodes.clients import ClientCall, NodeClients
 from ringscope.protocol.store.node import Emit
 
-#: Replicas that have to refuse an operation for a "fail" to be about its key.
+#: How many replicas must refuse an operation before its "fail" counts as "the key is missing".
 _QUORUM = 2
-#: By kind of operation, whether its key exists after it.
+#: Whether the key exists after a successful operation of each kind.
 _LEAVES = {"create": True, "delete": False}
 
 
 class KeyPresence:
-    """Whether keys exist, by what their clients were told; None: that does not tell."""
+    """Tracks whether each key exists, judging only by the outcomes that clients have received.
+
+    The state of a key is True, False, or None if the outcomes leave it uncertain.
+    """
 
     def __init__(self) -> None:
         self._exists: dict[str, bool | None] = {}
-        #: By key and pending operation, whether the key exists apart from that operation.
+        #: For each key and pending operation, whether the key exists, ignoring that operation.
         self._met: dict[str, dict[int, bool | None]] = defaultdict(dict)
-        self._changing: dict[int, bool] = {}  # by pending create or delete, what it would leave
-        self._raced: set[int] = set()  # those of them that overlap with an opposite one
+        # For each pending create or delete, whether the key will exist if it succeeds.
+        self._changing: dict[int, bool] = {}
+        # The pending creates that overlap with a delete of the same key, and vice versa.
+        self._raced: set[int] = set()
 
     def start(self, one: OperationStarted) -> None:
-        """Note that an operation has begun."""
+        """Record that an operation has started."""
         met, before = self._met[one.key], self._exists.get(one.key, False)
         if (after := _LEAVES.get(one.kind)) is not None:
             self._changing[one.transaction] = after
@@ -45,11 +54,17 @@ class KeyPresence:
         met[one.transaction] = before
 
     def met_by(self, one: OperationStarted) -> bool | None:
-        """Return whether the key has existed all the time since a pending operation began."""
+        """Return whether the key of a pending operation has existed since that operation started.
+
+        True means all the time, False means never, and None means that it is uncertain.
+        """
         return self._met[one.key][one.transaction]
 
     def end(self, one: OperationEnded) -> None:
-        """Note an outcome; that of a create which races with a delete tells nothing."""
+        """Update the key's state from an operation's outcome.
+
+        If a create and a delete of the same key overlap, their outcomes leave the state uncertain.
+        """
         number = one.transaction
         before, after = self._met[one.key].pop(number), self._changing.pop(number, None)
         if number in self._raced:
@@ -61,20 +76,24 @@ class KeyPresence:
 
 
 class LoggedClients(NodeClients):
-    """Clients that learn their results from the log.
+    """The clients of a C++ solution, which get the outcomes of their operations from its log.
 
-    is_held: returns whether a running peer has a key.
-    sees_copies: a key has shown up in a hash table; else the solution may keep them elsewhere.
+    `is_held` is a function that returns whether any running peer stores a given key.
+
+    Attributes:
+        sees_copies: Whether any key has appeared in a peer's `hashTable`. If not, the solution may
+            store its keys elsewhere, and `is_held` cannot be trusted.
     """
 
     def __init__(self, timeout: int, emit: Emit, is_held: Callable[[str], bool]) -> None:
         super().__init__(timeout, self._report)
         self._pass_on, self._presence = emit, KeyPresence()
-        self._logged: dict[int, LoggedEnd] = {}  # by pending operation
+        self._logged: dict[int, LoggedEnd] = {}  # What was logged, by pending operation.
         self._is_held, self.sees_copies = is_held, False
-        self._alike: dict[tuple[str, str], list[int]] = defaultdict(list)  # by kind and key
-        self._values: dict[str, list[str]] = defaultdict(list)  # that were written, by key
-        self._ids: dict[int, int] = {}  # by operation, the student's `transID`
+        # The recent operations for each kind and key.
+        self._alike: dict[tuple[str, str], list[int]] = defaultdict(list)
+        self._values: dict[str, list[str]] = defaultdict(list)  # The written values, by key.
+        self._ids: dict[int, int] = {}  # The student's `transID` for each operation.
 
     def start(self, started: OperationStarted, value: str | None) -> ClientCall:
         """Record and report a new operation."""
@@ -86,12 +105,15 @@ class LoggedClients(NodeClients):
         return super().start(started, value)
 
     def learn_id(self, transaction: int, own: int | None) -> None:
-        """Note the number that the student's code has for an operation."""
+        """Record the student's `transID` for the operation `transaction`, unless one is known."""
         if own is not None:
             self._ids.setdefault(transaction, own)
 
     def value_in(self, key: str, entry: str) -> str:
-        """Return the client's value in an entry such as `black:61:0`."""
+        """Extract a client's value from a stored entry, such as `black` from `black:61:0`.
+
+        Returns `entry` unchanged if no value written to `key` is recognised in it.
+        """
         if (key, entry) in self.writes:
             return entry
         # Entries may grow without end, as when each copy appends its time to the value.
@@ -101,16 +123,21 @@ class LoggedClients(NodeClients):
         return next(filter(known.__contains__, re.split(r"\W+", entry)), entry) if known else entry
 
     def on_replica(self, answer: ReplicaAnswered, own: int) -> None:
-        """Take the result that a replica has logged; its `transaction` is from its lineage."""
+        """Record a result that a replica logged with the `transID` `student_id`.
+
+        `answer.transaction` is the operation whose messages led to the log call. The result is
+        ignored unless that operation has the same kind and key.
+        """
         if answer.transaction in self._alike.get((answer.kind, answer.key), ()):
             self.learn_id(answer.transaction, own)
             self.recent[answer.transaction].answers[answer.peer] = answer.ok
             self._emit(answer)
 
     def on_coordinator(self, answer: ReplicaAnswered, own: int) -> None:
-        """Take the result that a coordinator has logged: match by `transID`, lineage, then age.
+        """End the operation that matches a result which a coordinator has logged.
 
-        Re-replication often logs as a coordinator, too, and then fits no operation.
+        The match is by `student_id` (the logged `transID`), else by the operation that led to the
+        log call, else by age. Re-replication often logs as a coordinator too, and matches nothing.
         """
         alike = filter(self.recent.__contains__, self._alike.get((answer.kind, answer.key), ()))
         fitting = [one for one in alike if self.recent[one].started.coordinator == answer.peer]
@@ -128,16 +155,19 @@ class LoggedClients(NodeClients):
                 self.end(answer.tick, number, self._outcome_of_fail(self.pending[number]))
 
     def _note_stray(self, answer: ReplicaAnswered, own: int) -> None:
-        """A result with another kind or key may still be meant for an operation of this peer."""
+        """Mark this peer's pending operations with the same `transID` as "unclear".
+
+        A result that was logged with the wrong kind or key may still be meant for them.
+        """
         for number in self.waiting_at(answer.peer):
             if self._ids.get(number) == own:
                 self._logged[number] = "unclear"
 
     def _outcome_of_fail(self, call: ClientCall) -> Outcome:
-        """The course logs "fail" both for a missing key and for missing answers.
+        """Decide whether a logged "fail" means a missing key ("failure") or no quorum ("timeout").
 
-        It is the right answer for a key that is absent.  Otherwise it is a claim about the key only
-        if the replicas refused, and no running peer has the key.
+        It is a "failure" if the operation needs a key that is known to be absent. Otherwise it is a
+        "failure" only if the replicas refused, and no running peer has the key.
         """
         one = call.started
         exists, needs_key = self._presence.met_by(one), one.kind != "create"

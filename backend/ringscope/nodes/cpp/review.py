@@ -1,7 +1,7 @@
-"""Would a solution build by its own `make`, and when it is handed in?
+"""Check whether a solution would build with its own `make`, and after it is handed in.
 
-The live peers are built with a prelude of standard headers, which hides a missing `#include`.  So
-the student's files are compiled once more without it.
+Ringscope's own build adds a prelude of standard headers, which hides a missing `#include`. So the
+student's files are compiled once more without the prelude.
 """
 
 from collections.abc import Iterator, Sequence
@@ -25,12 +25,15 @@ from ringscope.testcases import CPP_STORE
 
 
 class Review(NamedTuple):
-    """What stands between a solution that plays here and its points in the course.
+    """The problems that could cost points in the course, although the solution runs in Ringscope.
 
-    errors: those with which `make` fails.
-    hand_in: why it may fail with the course's own framework or library.
-    warnings: the few that matter.  suspects: those that may have cost points, and likely slips.
-    changes: in the course's sources; it may build without them, and then do something else.
+    Attributes:
+        errors: The errors with which the student's own `make` fails.
+        hand_in: Reasons why the build may fail with the course's framework or standard library.
+        warnings: Compiler warnings about code that may fail on another machine.
+        changes: Changes to framework files. They are lost when handing in, which may alter
+            behaviour.
+        suspects: The warnings, including likely typing mistakes, that may explain lost points.
     """
 
     errors: Sequence[Diagnostic] = ()
@@ -41,7 +44,7 @@ class Review(NamedTuple):
 
     @property
     def obstacles(self) -> list[str]:
-        """A line for each of `errors`, `hand_in` and `changes`."""
+        """A message for the student about each entry of `errors`, `hand_in` and `changes`."""
         return [
             *(f"It plays here, but `make` fails, so it would earn 0. {one}" for one in self.errors),
             *(f"It plays here, but may not build when handed in. {one}" for one in self.hand_in),
@@ -50,7 +53,7 @@ class Review(NamedTuple):
 
 
 def review(sources: NodeSources, built: Built) -> Review:
-    """Return the review of a solution; it compiles only the files that have changed."""
+    """Check a solution for build and hand-in problems. Only changed files are compiled again."""
     errors, hand_in = _errors(sources), [*lost_parts(sources)]
     if errors and not _errors(sources, has_stdint=True):
         # The verdict must not depend on the library of this machine.
@@ -65,12 +68,15 @@ def review(sources: NodeSources, built: Built) -> Review:
 
 
 def _as_hand_in(errors: Sequence[Diagnostic], advice: str) -> list[Diagnostic]:
-    """Return the first error for a missing header; the others repeat it, or follow from it."""
+    """Turn the first error into a "hand-in" diagnostic, with `advice` appended.
+
+    The errors come from a missing header, so the others only repeat the first or follow from it.
+    """
     return [one._replace(kind="hand-in", text=f"{one.text} {advice}") for one in errors[:1]]
 
 
 def _unbuilt_store(sources: NodeSources) -> Iterator[Diagnostic]:
-    """Yield an error if a store still has the Makefile of MP1."""
+    """Yield an error if the solution has `MP2Node.cpp`, but still uses the Makefile of MP1."""
     has_store = CPP_STORE in map(basename, units_of(sources))
     for path, text in sources.modules.items():
         if has_store and basename(path) in BUILD_FILES and is_for_mp1(text):
@@ -79,12 +85,15 @@ def _unbuilt_store(sources: NodeSources) -> Iterator[Diagnostic]:
 
 
 def _errors(sources: NodeSources, has_stdint: bool = False) -> list[Diagnostic]:
-    """Return the errors in the student's own units; none if that cannot be told here."""
+    """Compile the student's own files without Ringscope's prelude, and return the errors.
+
+    Returns an empty list if the check is not possible. `has_stdint` adds `<stdint.h>` to each file.
+    """
     if forces_headers(sources):
         return []
     compiler, texts = find_compiler(), sources.modules
     tolerance = compiler.flags
-    if not has_stdint:  # that header is a tolerance, too, and the student's `make` has none
+    if not has_stdint:  # Ringscope's flags add this header, but the student's `make` does not.
         tolerance = " ".join(tolerance).replace("-include stdint.h", "").split()
 
     def check(unit: str, flags: list[str]) -> Job:

@@ -1,4 +1,7 @@
-"""Finds in the driver's answers that a student's C++ has run away; see `nodes.runaway`."""
+"""Detect when a C++ solution exceeds the limits on messages, log lines, time or memory.
+
+The module `nodes.runaway` defines the limits on messages and log lines.
+"""
 
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cache
@@ -13,19 +16,20 @@ from ringscope.nodes.cpp.messages import CppMessage
 from ringscope.nodes.runaway import LINE_BYTES, Allowance, Deed, busiest
 
 _SENDS, _LOGS = (wire.SENT, wire.REFUSED), (wire.TEXT, wire.MEMBER, wire.RESULT)
-#: Code that has taken so many megabytes when its time is up has spent that time on memory.
+#: If code has allocated this many megabytes when its time runs out, memory is reported as the
+#: cause.
 _MUCH_MEMORY = 300
 
 
 class RunawayWatch:
-    """Counts what the peers of one run send and log; `scale`: see `scale_of`."""
+    """Checks the C++ peers of one run against the resource limits, which grow with `scale`."""
 
     def __init__(self, code: CppCode, scale: int) -> None:
         self._code = code
         self._sent, self._logged = Allowance("messages", scale), Allowance("log", scale)
 
     def end_tick(self) -> None:
-        """Begin to count for the next tick."""
+        """Finish the counts of this tick, and start those of the next."""
         self._sent.end_tick()
         self._logged.end_tick()
 
@@ -36,7 +40,10 @@ class RunawayWatch:
         inboxes: Mapping[int, Sequence[Envelope[Any]]],
         records: Sequence[wire.Record],
     ) -> NodeFailed | None:
-        """Count the `records` that answer `calls`; return why the run has to stop, if it has to."""
+        """Count the messages and log lines in `records`, which are the driver's reply to `calls`.
+
+        Returns the event that stops the run if any limit is exceeded, and None otherwise.
+        """
         if not records:
             return None
         kinds, sent, logged = [one[0] for one in records], self._sent, self._logged
@@ -83,7 +90,7 @@ class RunawayWatch:
         self, now: int, call: wire.Call, what: int, megabytes: int, stacks: Sequence[bytes]
     ) -> NodeFailed:
         lines = self._code.lines
-        lines.of(b"".join(stacks))  # one call of the tool for all
+        lines.of(b"".join(stacks))  # Look up all addresses with one call of the external tool.
         samples = [_callers(lines.of(one)) for one in stacks]
         places = busiest(samples)
         count = sum(one[len(one) - len(places) :] == places for one in samples)

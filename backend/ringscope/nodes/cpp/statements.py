@@ -29,7 +29,7 @@ _JUMPS = ("break", "continue", "return", "goto", "throw")
 
 
 class Span(NamedTuple):
-    """A part of a file, as offsets of characters."""
+    """A range of characters in a file. `end` is exclusive."""
 
     start: int
     end: int
@@ -65,7 +65,7 @@ class Statement:
         return f"{self.file}:{self.line}"
 
     def walk(self) -> "Iterator[Statement]":
-        """Yield this statement and all that it contains, in the order of the text."""
+        """Yield this statement and all statements nested in it, in source order."""
         yield self
         for child in self.children:
             yield from child.walk()
@@ -78,7 +78,7 @@ class Statement:
 
 
 def mask_non_code(text: str) -> str:
-    """Return `text` with comments and directives as spaces, and literals as runs of `0`.
+    """Replace comments and preprocessor directives with spaces, and quoted literals with zeros.
 
     Every character keeps its offset and its line.
     """
@@ -88,7 +88,7 @@ def mask_non_code(text: str) -> str:
 
 
 def find_closing(code: str, start: int) -> int:
-    """Return the offset after the bracket that closes the one at `start`, or else the end."""
+    """Return the offset after the bracket that matches `code[start]`, or `len(code)` if none."""
     depth = 0
     for token in _BRACKET_OR_END.finditer(code, start):
         depth += (token[0] in "([{") - (token[0] in ")]}")
@@ -98,7 +98,10 @@ def find_closing(code: str, start: int) -> int:
 
 
 def parse_functions(file: str, text: str) -> list[Statement]:
-    """Return the body of each function that a file defines, also inside of classes."""
+    """Parse the body of each function defined in `text`, including methods inside classes.
+
+    `constexpr` functions are left out.
+    """
     code, bodies, head_start, position = mask_non_code(text), [], 0, 0
     while token := _BRACKET_OR_END.search(code, position):
         head, position = code[head_start : token.start()], token.end()
@@ -122,7 +125,7 @@ class _Parser:
         self._counted_to, self._line = 0, 1
 
     def parse(self, position: int) -> Statement:
-        """Return the statement that begins at `position`, or after the spaces there."""
+        """Parse the statement that starts at `position`, skipping any leading whitespace."""
         code, (word, start) = self._code, self._word_at(position)
         self._line += code.count("\n", self._counted_to, start)
         self._counted_to = start
@@ -183,7 +186,7 @@ class _Parser:
         return child.span.end
 
     def _word_at(self, position: int) -> tuple[str, int]:
-        """Return the word after any spaces at `position`, which may be empty, and its offset."""
+        """Skip whitespace at `position`, and return the next word (or "") and its offset."""
         found = _WORD.match(self._code, min(position, len(self._code)))
         assert found is not None
         return found[1], found.start(1)

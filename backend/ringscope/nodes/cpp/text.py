@@ -1,9 +1,10 @@
-"""What can be told from the text of C++ without a compiler."""
+"""Extract enums, methods and loops from C++ source text, without a compiler."""
 
 import re
 from collections.abc import Iterable, Iterator
 
-#: The sources of the course's framework.  A crash in them is charged to the line that called them.
+#: Matches the names of the course's framework files, without the extension. A crash in them is
+#: attributed to the student's line that called them.
 FRAMEWORK = re.compile(
     "Application|EmulNet|Entry|HashTable|Log|Member|Message|Node|Params|Queue|Trace"
 )
@@ -16,12 +17,12 @@ _TOKEN = re.compile(r"[(){};]")
 
 
 def without_comments(text: str) -> str:
-    """Return `text` without comments and literals; all lines keep their numbers."""
+    """Return `text` without comments and quoted literals. Line numbers stay the same."""
     return _NO_CODE.sub(lambda found: " " + "\n" * found[0].count("\n"), text)
 
 
 def enums(texts: Iterable[str]) -> dict[str, dict[int, str]]:
-    """Return the names in each enum by their numbers."""
+    """Return `{enum name: {value: constant name}}` for all enums in the C++ source `texts`."""
     found: dict[str, dict[int, str]] = {}
     for text in texts:
         for name, body, alias in _ENUM.findall(without_comments(text)):
@@ -34,7 +35,10 @@ def enums(texts: Iterable[str]) -> dict[str, dict[int, str]]:
 
 
 def methods(text: str) -> Iterator[tuple[str, int, str]]:
-    """Yield name, first line and code, without blanks, of each method defined outside a class."""
+    """Yield `(Class::name, first line, code)` for each method defined outside its class.
+
+    Comments, quoted literals and all whitespace are removed from the code.
+    """
     code, depth, start = without_comments(text), 0, 0
     for token in _BOUNDARY.finditer(code):
         if depth := depth + (token[0] == "{") - (token[0] == "}"):
@@ -46,7 +50,7 @@ def methods(text: str) -> Iterator[tuple[str, int, str]]:
 
 
 def loop_around(text: str, first: int, last: int) -> int | None:
-    """Return the line on which the innermost loop around the lines `first` to `last` begins."""
+    """Return the first line of the innermost loop around lines `first` to `last`, or None."""
     around = [
         begin for begin, end in _loops(without_comments(text)) if begin <= first <= last <= end
     ]

@@ -41,12 +41,13 @@ _LITERAL = re.compile(r"[\s(-]*(?:\d[\w.]*|NULL|nullptr|true|false)[\s)]*")
 
 
 class Probe(NamedTuple):
-    """A point at which an event is recorded.
+    """A call inserted into the student's code, which records an event whenever it runs.
 
     Attributes:
-        kind: A "statement" begins. A "test" is a part of a condition between `&&` and `||`, and its
-            event has the outcome. A "value" is an operand of the test whose event comes next.
-        text: The student's text of a test or a value.
+        kind: A "statement" probe records that a statement starts. A "test" probe records the
+            outcome of one part of a condition between `&&` and `||`. A "value" probe records an
+            operand of the test whose event comes next.
+        text: The source text of a test or a value.
     """
 
     kind: Literal["statement", "test", "value"]
@@ -55,18 +56,18 @@ class Probe(NamedTuple):
 
 
 class TraceEvent(NamedTuple):
-    """A probe was passed. The `value` of a test is 1 or 0, and that of a statement is 0."""
+    """One execution of a probe. `value` is an operand, a test's outcome (1 or 0), or else 0."""
 
     probe: Probe
     value: float
 
 
 class Instrumented:
-    """A solution with probes in some of its `files`.
+    """A copy of a solution with tracing calls (probes) inserted into the given `files`.
 
     Attributes:
-        statements: All statements of these files, in the order of the text.
-        sources: The copy to build.
+        statements: All statements of these files, in source order.
+        sources: The instrumented copy, ready to build.
     """
 
     def __init__(self, sources: NodeSources, files: Iterable[str]) -> None:
@@ -83,12 +84,12 @@ class Instrumented:
         self.sources = NodeSources(sources.main, modules)
 
     def text_of(self, statement: Statement, span: Span) -> str:
-        """Return a part of the file of `statement`, on one line and without comments."""
+        """Return the text at `span` in the statement's file, on one line without comments."""
         text = self._texts[statement.file][span.start : span.end]
         return " ".join(re.sub(r"(?s)//[^\n\"]*(?:\n|$)|/\*.*?\*/", " ", text).split())
 
     def read_trace(self, path: Path) -> list[TraceEvent] | None:
-        """Return the events in a file of `create_trace`, or None if they did not all fit."""
+        """Return the events in a trace file, or None if the file overflowed or is corrupt."""
         with path.open("rb") as file:
             *_, capacity, count = _HEADER.unpack(file.read(_HEADER.size))
             if not 0 <= count <= capacity:
@@ -107,7 +108,10 @@ class Instrumented:
         return f'#include "{_PROBE_HEADER}"\n#line 1\n{"".join(parts)}{text[copied_to:]}'
 
     def _probe(self, statement: Statement, code: str) -> Iterator[tuple[int, str]]:
-        """Yield the offsets and texts to insert; texts with one offset come in their order."""
+        """Yield the `(offset, text)` insertions that add probes to `statement` and its children.
+
+        Insertions at the same offset must be applied in the order in which they are yielded.
+        """
         start, end = statement.span
         is_probed = statement.kind not in ("block", "label")
         needs_braces = is_probed and statement.parent and statement.parent.kind != "block"
@@ -145,10 +149,10 @@ class Instrumented:
 
 
 def create_trace(path: Path, peer: int, ticks: range, *, only_messages: bool) -> None:
-    """Create the file in which a program with probes records what one peer does in `ticks`.
+    """Create an empty trace file, in which an instrumented program records `peer` during `ticks`.
 
     Args:
-        only_messages: Record only from taking a message until the queue is found empty.
+        only_messages: Record only while the peer handles messages from its queue.
     """
     with path.open("wb") as file:
         file.write(_HEADER.pack(peer, ticks.start, ticks.stop, only_messages, _MAX_EVENTS, 0))
@@ -178,7 +182,7 @@ def _split_tests(code: str, span: Span) -> Iterator[Span]:
 
 
 def _split_operands(code: str, test: Span) -> list[Span]:
-    """Return both sides of a test that is a single comparison, and nothing for any other."""
+    """Return the spans of both operands if `test` is a single comparison, and [] otherwise."""
     outer = _outside_brackets(code, test)
     operators = [*_COMPARISON.finditer(outer)]
     if len(operators) != 1 or _BELOW_LOGICAL.search(outer) or _BELOW_COMPARISON.search(outer):

@@ -1,15 +1,15 @@
-"""The variables of one peer of a solution, as its card shows them."""
+"""The variables of one C++ peer, as the dashboard shows them on the peer's card."""
 
 from collections.abc import Mapping, Sequence
 
 import msgspec
 
-#: The most rows of a table.
+#: The maximum number of rows to show of a member list or a hash table.
 MAX_ROWS = 200
 
 
 class ListEntry(msgspec.Struct, frozen=True):
-    """An entry of `memberList`; a field that the student has taken out is -1."""
+    """An entry of a C++ peer's `memberList`. A field that the student has removed is -1."""
 
     id: int
     heartbeat: int
@@ -17,9 +17,9 @@ class ListEntry(msgspec.Struct, frozen=True):
 
 
 class PeerVariables(msgspec.Struct, frozen=True):
-    """The `inGroup`, `heartbeat` and `memberList` of a peer's `Member`, and its `hashTable`.
+    """The `inGroup`, `heartbeat` and `memberList` of a C++ peer's `Member`, and its `hashTable`.
 
-    `members` and `table` have the first 200 of `member_count` and `key_count` entries.
+    `members` and `table` have at most 200 entries. `member_count` and `key_count` are the totals.
     """
 
     in_group: bool
@@ -31,7 +31,7 @@ class PeerVariables(msgspec.Struct, frozen=True):
 
     @classmethod
     def of(cls, numbers: Sequence[int], table: Mapping[str, str]) -> "PeerVariables":
-        """Return them from the answer to `wire.SHOW_MEMBER`."""
+        """Create an instance from the driver's answer to `SHOW_MEMBER` and the hash table."""
         starts = range(2, len(numbers), 3)
         members = [ListEntry(*numbers[at : at + 3]) for at in starts[:MAX_ROWS]]
         rows = sorted(table.items())[:MAX_ROWS]

@@ -1,5 +1,6 @@
-// Linked with a folder's own `Application`, which takes its seed from `time`.  With this clock it
-// starts at the second that RINGSCOPE_SEED names, so another run need not wait for another second.
+// This file is linked with a student's own `Application`, which seeds its generator from `time`. It
+// makes `time` start at a value derived from RINGSCOPE_SEED, so a run with a new seed does not have
+// to wait for the next real second.
 #include <stdlib.h>
 #include <time.h>
 

@@ -1,5 +1,6 @@
-// All peers of one run in one process, since students' pointers and globals cross peers.  It reads
-// a list of calls, makes them, and writes what happened in them; `wire.py` describes both.
+// The driver runs all peers of a run in one process, because students share pointers and globals
+// between peers. It reads a list of calls from a pipe, makes them, and replies with records of what
+// happened. `wire.py` describes both formats.
 #include <cxxabi.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -22,27 +23,28 @@
 
 using namespace ringscope;
 
-// For the conditions of breakpoints: the current call, and the place in its inbox of the message
-// that it handles; -1: none.
+// These variables are for breakpoint conditions. They hold the current tick, the current peer, and
+// the inbox index of the message being handled (or -1).
 int ringscope_tick, ringscope_peer, ringscope_message;
 
 namespace {
 enum Record { CALL, SENT, REFUSED, TEXT, MEMBER, RESULT, STORED, LISTED, JOINED, PRINTED, ANSWER, CRASHED, VARIABLES, RING, STOPPED };
 enum Option { IS_LOSSY = 1, TELLS_ALL = 2, TELLS_LISTS = 4, TELLS_PRINTS = 8, WITHOUT_MP1 = 16, HAS_FINE_CLOCK = 32, TELLS_VARIABLES = 64 };
 enum Limit { NETWORK_FULL, LOG_FULL, NO_TIME, NO_MEMORY };
-// The limits of the course's network: bytes of a message, and messages under way.
+// The limits of the course's network: bytes per message, and messages in flight.
 const int MAX_PAYLOAD = 3983, MAX_SENT = 30000;
-const size_t ROOM = 1 << 28;  // for a request, and for an answer
-// With our buffers.  A group of the course's size has the gigabyte that `grade-program` allows.
+const size_t ROOM = 1 << 28; // The buffer size in bytes for a request, and for a reply.
+// The memory limits in bytes, including our buffers. A group of the course's size gets the same
+// gigabyte that `grade-program` allows.
 const rlim_t MAX_MEMORY = 3ull << 30, COURSE_MEMORY = 3 * ROOM + ROOM / 8 + (1 << 30);
-// A call that has not returned after 100 alarms, half a second of processor time, never will.
+// A call counts as an endless loop after 100 alarms, which is half a second of processor time.
 const int ALARM_MICROSECONDS = 5000, ALARMS = 100, SAMPLES = 80, FRAMES = 48;
-// All peers share a credit of processor time, in microseconds.  Each turn and each message adds
-// several times what most solutions need, and the most is a little more than two endless loops.
+// All peers share a budget of processor time, in microseconds. Each turn and each message adds
+// several times what most solutions need. The maximum is a little more than two endless loops use.
 const int64_t MAX_CREDIT = 1100000, CREDIT_OF_TURN = 100, CREDIT_OF_MESSAGE = 5;
-// One request may log a little more than `runaway.py` allows in many ticks, counted as it does.
+// One request may log slightly more than `runaway.py` allows over many ticks, in the same units.
 const int64_t MAX_LOGGED = 61000, LINE_BYTES = 200;
-// Bytes of output that a run tells, which is more than the page keeps.
+// The maximum printed bytes to report for a run. This is more than the dashboard keeps.
 const int64_t MAX_PRINTED = 6000000;
 // Larger tables are compared after each call only, and not after each message.
 const size_t SMALL_TABLE = 300;
@@ -57,9 +59,9 @@ struct Slot {
   Inbox inboxes[2];
   Table *told_table;
   std::vector<long> *told_list;
-  uint64_t told_variables, told_ring;  // hashes
+  uint64_t told_variables, told_ring; // Hashes of the values that were last reported.
 };
-struct Mark { char *end; int records; bool is_told; };  // a place in the answer
+struct Mark { char *end; int records; bool is_told; }; // A position in the reply.
 struct Stack { uint32_t frames[FRAMES]; int depth; };
 
 // None of our buffers is on the heap, which the student's code may damage.
@@ -69,19 +71,21 @@ Slot *slots;
 Stack samples[SAMPLES];
 int records, now, peers, options, sent, printed_size, sample_count, patience = ALARMS;
 bool is_scrambled, is_under_tool;
-// The limits of a run; see `wire.py` for `scale`.  The last samples before the credit ends are kept.
+// The state of the run's limits. `wire.py` explains `scale`. `slow_samples` holds the last stack
+// samples before the time budget runs out.
 int64_t scale, logged, printed_in_all, credit = INT64_MAX;
 Stack slow_samples[SAMPLES];
 int slow_count, parent;
 bool is_stopped, lacks_memory;
-// A debugger replays a run from the file `tape`, and shows what is printed from this tick on.
+// In a debugger, the run is replayed from the file `tape`. Output is shown from tick `shown_from`.
 bool is_replay;
 int shown_from;
-// Under valgrind, the messages as they were sent: a pipe loses which of their bytes were never set.
+// Under valgrind, we keep the original messages. Passing them through a pipe would lose track of
+// which bytes are uninitialised.
 std::vector<std::string> originals;
 sigjmp_buf escape;
 
-// The call that is being made, or its part that handles one message.
+// The current call, or the part of it that handles one message.
 struct {
   int number, peer, handled;
   Step step;
@@ -95,7 +99,8 @@ struct {
   volatile int alarms;
 } call;
 
-// A setting is a variable of the environment, or in a replay a file; else it is 0.
+// Reads a number from the environment variable `name`, or else from the file `name` (in a replay).
+// Returns 0 if neither exists.
 uint64_t setting(const char *name) {
   if (const char *given = getenv(name)) return strtoull(given, 0, 10);
   char text[32] = {};
@@ -142,14 +147,15 @@ Bytes take_bytes() {
 
 // --- records
 
-// Where the answer is whole, while records are written: the student's stack may overflow in that.
+// While records are being written, this marks the end of the last complete one. The student's stack
+// may overflow in the middle of a record, and the reply is then cut back to this mark.
 Mark whole;
 struct Writing {
   Writing() { whole = {end, records, call.is_told}, std::atomic_signal_fence(std::memory_order_seq_cst); }
   ~Writing() { std::atomic_signal_fence(std::memory_order_seq_cst), whole.end = 0; }
 };
 
-// A call is reported only once something happens in it.
+// Writes the CALL record, once. A call is reported only when something happens in it.
 void tell() {
   if (call.is_told) return;
   call.is_told = true, records++;
@@ -160,12 +166,12 @@ void record(Record kind, const std::vector<long> &numbers) {
   record(kind, 1), put_array(numbers.size());
   for (long one : numbers) put_number(one);
 }
-// What is sent or logged beyond a limit is dropped until the call ends, and then the run stops.
+// Messages and log lines beyond a limit are dropped until the call ends, and then the run stops.
 bool is_full() { return (size_t)(end - out) > ROOM / 2; }
 bool is_log_full() { return is_full() || (scale && logged > MAX_LOGGED * scale); }
 bool may_log(size_t bytes = 0) { return !is_log_full() && (logged += 1 + bytes / LINE_BYTES); }
 
-// Returns the calls that led here.  The student's code is not optimised, so it has frame pointers.
+// Returns the current call stack. The student's code is not optimised, so it has frame pointers.
 Stack callers(void *frame) {
   Stack stack;
   stack.depth = 0;
@@ -208,8 +214,8 @@ void tell_numbers(Record kind, int (*read)(Peer *, long *, int), uint64_t &told)
   for (int i = 0; i < count; i++) put_number(numbers[i]);
 }
 
-// A run that is watched must go as the graded one.  So this uses no heap, and leaves a gap on the
-// stack, where the student's uninitialised variables will be.
+// A watched run must behave exactly like the graded one. So this function does not use the heap,
+// and it skips the part of the stack where the student's uninitialised variables will be.
 __attribute__((noinline)) void tell_variables(bool is_due) {
   char gap[1 << 15];
   __asm__ volatile("" : : "r"(gap) : "memory");
@@ -218,7 +224,7 @@ __attribute__((noinline)) void tell_variables(bool is_due) {
   tell_numbers(RING, ring, slots[call.peer].told_ring);
 }
 
-// Reports what has changed in the current peer; is_last: the call has returned.
+// Reports what has changed in the current peer. `is_last` means that the call has returned.
 void tell_changes(bool is_last) {
   Slot &slot = slots[call.peer];
   Writing writing;
@@ -241,7 +247,8 @@ void begin_part(int handled) {
 
 // --- crashes
 
-// Since its first call: the count begins with the memory of the process that has started this one.
+// Returns the growth of peak memory since the first call. The system's count starts with the memory
+// of the parent process, so that amount is subtracted.
 long megabytes_taken() {
   rusage usage;
   getrusage(RUSAGE_SELF, &usage);
@@ -249,14 +256,16 @@ long megabytes_taken() {
   return (usage.ru_maxrss - first) / MAXRSS_OF_MEGABYTE;
 }
 
-// Else an allocation has failed because its size is nonsense, which is an ordinary crash.
+// Returns whether memory is really short. If not, a failed allocation had an absurd size, which
+// counts as an ordinary crash.
 bool has_little_memory() {
   const size_t size = 600 << 20;
   void *memory = mmap(0, size, PROT_NONE, MAP_PRIVATE | MAP_ANON | MAP_NORESERVE, -1, 0);
   return memory == MAP_FAILED || munmap(memory, size);
 }
 
-// is_alarm: the interrupted address is moved on by one, like those that follow a call.
+// Stores the current stack. With `is_alarm`, 1 is added to the interrupted address, so that it can
+// be looked up in the same way as return addresses.
 void sample(void *context, Stack &stack, bool is_alarm = false) {
   void *frames[FRAMES];
   stack.depth = 0;
@@ -265,10 +274,10 @@ void sample(void *context, Stack &stack, bool is_alarm = false) {
     if (uint32_t offset = offset_in_program(frames[i])) stack.frames[stack.depth++] = offset + (i == interrupted);
 }
 
-// Ends the current call and its peer.  No reason: it has not returned in time.
+// Aborts the current call and stops its peer. An empty `why` means that the call took too long.
 [[noreturn]] void crash(const char *why, void *context = 0) {
   if (!call.is_running) _exit(70);
-  if (is_replay && !context) raise(SIGTRAP);  // at a signal, the debugger has stopped already
+  if (is_replay && !context) raise(SIGTRAP); // After a signal, the debugger has already stopped.
   call.is_running = false, lacks_memory = scale && *why && errno == ENOMEM && has_little_memory();
   if (why != reason) snprintf(reason, sizeof reason, "%s", why);
   if (*why) sample_count = 1, sample(context, samples[0]);
@@ -284,7 +293,8 @@ void tell_stop(Limit limit, const Stack *stacks = 0, int count = 0) {
 void tell_crash() {
   slots[call.peer].is_running = false;
   if (scale && !*reason) sent = call.sent_before, logged = call.logged_before;
-  if (!*reason) whole = call.start, printed_size = 0;  // how far a loop got differs from run to run
+  // Discard the output of an endless loop, because its length differs from run to run.
+  if (!*reason) whole = call.start, printed_size = 0;
   if (whole.end) end = whole.end, records = whole.records, call.is_told = whole.is_told, whole.end = 0;
   if (lacks_memory) return tell_stop(NO_MEMORY, samples, sample_count);
   if (credit < 0) return tell_stop(NO_TIME, slow_samples, std::min(slow_count, SAMPLES));
@@ -293,7 +303,7 @@ void tell_crash() {
   for (int i = 0; i < sample_count; i++) put_stack(samples[i]);
 }
 
-// Ringscope has gone, and cannot tidy up.
+// Removes the working folder and exits. This is called when Ringscope has died and cannot clean up.
 [[noreturn]] void leave() {
   static char folder[4096];
   if (!is_replay && !unlink("course.conf") && getcwd(folder, sizeof folder)) rmdir(folder);
@@ -408,7 +418,8 @@ char *reserve(size_t size) {
   return (char *)memory;
 }
 
-// The course compares addresses as C strings, so the port does not count.
+// Returns the peer id of an address. The course compares addresses as C strings, so the port is
+// ignored.
 int id_of(const char *address) {
   int id = 0;
   memcpy(&id, address, strnlen(address, 4));
@@ -439,7 +450,7 @@ void ringscope_taking(const void *buffer) {
   Inbox &inbox = slots[call.peer].inboxes[call.step == Step::checkMessages];
   if (call.handled >= 0 && inbox.first[call.handled].buffer == buffer) return;
   int found = -1;
-  for (int i = 1; buffer && i <= inbox.count && found < 0; i++)  // it is mostly the next one
+  for (int i = 1; buffer && i <= inbox.count && found < 0; i++) // It is usually the next message.
     if (inbox.first[(call.handled + i) % inbox.count].buffer == buffer)
       found = (call.handled + i) % inbox.count;
   if (found == call.handled) return;
@@ -449,7 +460,8 @@ void ringscope_taking(const void *buffer) {
   if (found >= 0 && options & TELLS_ALL) tell();
 }
 
-// The course makes its objects first, in memory that is still zero.
+// Returns zeroed memory, because the course creates its objects first, while the heap is still
+// zero.
 void *ringscope::allocate(size_t size) { return is_scrambled ? malloc(size) : calloc(size, 1); }
 
 int ringscope::send(int channel, const char *to, const char *data, int size) {
@@ -476,7 +488,8 @@ void ringscope::receive(int channel, int (*enqueue)(void *, char *, int), void *
       memcpy(&number, one.payload.data + (one.payload.size -= 4), 4);
       one.payload.data = originals[number].data();
     }
-    // What follows a message is zero here and unknown in the course; a scrambled run shows that.
+    // The bytes after a message are zero here, but arbitrary in the course. A scrambled run reveals
+    // code that depends on them.
     one.buffer = memcpy(allocate(one.payload.size + 8), one.payload.data, one.payload.size);
     enqueue(queue, (char *)one.buffer, one.payload.size);
   }
@@ -501,9 +514,9 @@ void ringscope::log_result(const char *address, int kind, bool ok, bool is_coord
   put_number(is_coordinator), put_number(id), put_text(key), put_text(value), put_callers();
 }
 
-// Chance: each peer has a stream of its own, so that a fault shifts the draws of no other peer.
-// `srand` counts until the call returns: as in the course, `srand(time(0))` before each draw gives
-// the same number each time.
+// Each peer has its own random stream, so that a fault does not change the numbers of other peers.
+// `srand` has an effect until the call returns. As in the course, calling `srand(time(0))` before
+// each `rand` gives the same number every time.
 REPLACE(int, rand, ()) {
   static uint64_t before_main = setting("RINGSCOPE_SEED");
   uint64_t &state = !call.is_running ? before_main : call.is_seeded ? call.chance : slots[call.peer].chance;
@@ -515,8 +528,9 @@ REPLACE(long, random, ()) { return our_rand(); }
 REPLACE(void, srand, (unsigned seed)) { call.is_seeded = true, call.chance = seed; }
 REPLACE(void, srandom, (unsigned seed)) { our_srand(seed); }
 
-// Time: a tick is a millisecond, since a run of the course takes about a second.  A fine clock
-// advances with each reading, or all peers that seed from it would draw the same numbers.
+// A tick lasts one millisecond, because a run of the course takes about a second. With
+// HAS_FINE_CLOCK, the clock advances on every reading. Otherwise, all peers that use it as a seed
+// would get the same random numbers.
 static int microseconds_in_tick() {
   static int tick, readings;
   if (tick != now) tick = now, readings = 0;
@@ -582,7 +596,7 @@ int main(int, char **arguments) {
   for (int one : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT, SIGPROF}) sigaction(one, &action, 0);
   std::set_terminate(on_terminate);
   parent = getppid(), megabytes_taken();
-  sample(0, samples[0]);  // loads the unwinder while the heap is sound
+  sample(0, samples[0]); // Load the unwinder while the heap is still intact.
   itimerval alarms = {{0, ALARM_MICROSECONDS}, {0, ALARM_MICROSECONDS}};
   if (!(is_replay && setting("RINGSCOPE_PATIENT"))) setitimer(ITIMER_PROF, &alarms, 0);
 

@@ -1,9 +1,9 @@
-// Takes the place of Application.cpp, EmulNet.cpp and Log.cpp.  It is compiled against the student's
-// headers, with -fno-access-control; RINGSCOPE_MP1 and RINGSCOPE_STORE say which nodes there are.
+// This file replaces Application.cpp, EmulNet.cpp and Log.cpp. It is compiled against the student's
+// headers, with -fno-access-control. RINGSCOPE_MP1 and RINGSCOPE_STORE say which nodes exist.
 //
-// A student's framework may be smaller than the course's.  So whatever only some feature needs is
-// used in a template, beside an overload for a framework that lacks it.  Calls of these name our
-// namespace, or they could find a function of the student's.
+// A student may have removed parts of the framework. So optional members are accessed through
+// templates, each with a fallback overload for when the member is missing. Calls of these templates
+// are qualified with our namespace, so that they cannot resolve to a function of the student.
 #include "seam.h"
 
 #if RINGSCOPE_MP1
@@ -15,7 +15,7 @@
 
 namespace ringscope {
 #if !RINGSCOPE_MP1
-// Such a store only plays on a built-in membership, so none of this is called.
+// A store without MP1 only runs on a built-in membership protocol, so this stub is never called.
 struct MP1Node {
   MP1Node(Member *, Params *, EmulNet *, Log *, Address *) {}
   void nodeStart(char *, short) {}
@@ -37,7 +37,7 @@ struct Peer {
 #endif
 };
 
-// Nothing is ever deleted: messages under way may point into a peer that has crashed.
+// Objects are never deleted, because messages in flight may point into a peer that has crashed.
 template <class T, class... A> static T *make(A... arguments) {
   return ::new (allocate(sizeof(T))) T(arguments...);
 }
@@ -49,7 +49,8 @@ static Address *address_of(int id) {
   return address;
 }
 
-// The template's fields, unless the student has taken them out.
+// Defines a getter and a setter for a field of the course's template. If the student has removed
+// the field, the getter returns -1 and the setter does nothing.
 #define RINGSCOPE_FIELD(name)                                                                     \
   template <class T> static auto name##_of(T &one, int) -> decltype(static_cast<long>(one.name)) { \
     return static_cast<long>(one.name);                                                           \
@@ -61,7 +62,7 @@ RINGSCOPE_FIELD(heartbeat)
 RINGSCOPE_FIELD(timestamp)
 #undef RINGSCOPE_FIELD
 
-// Does to a `Member` what MP1 would, for a store on a built-in membership.
+// Fills in a `Member` as MP1 would, for a store that runs on a built-in membership protocol.
 template <class Own, class = void> struct StandIn {
   static const bool fits = false;
   static void construct(Own &, int) {}
@@ -91,7 +92,7 @@ void set_world(int clock, int peers, bool is_lossy) {
   if (!params) {
     static char conf[] = "course.conf";
     params = make<Params>();
-    params->setparams(conf);  // some students set constants of their own there
+    params->setparams(conf); // Some students set their own constants there.
     logger = make<Log>(params);
     networks[0] = new EmulNet(params), networks[1] = new EmulNet(params);
   }
@@ -169,7 +170,7 @@ std::vector<long> run(Peer *peer, Step step, const char *key, const char *value)
   return answer;
 }
 
-// The template's `ht->hashTable`, unless the student keeps the keys elsewhere.
+// Returns the template's `ht->hashTable`, or null if the student stores the keys elsewhere.
 template <class P> static auto table_of(P *peer, int)
     -> decltype(static_cast<Table *>(&peer->mp2->ht->hashTable)) {
   return peer->mp2->ht ? &peer->mp2->ht->hashTable : 0;
@@ -177,7 +178,7 @@ template <class P> static auto table_of(P *peer, int)
 template <class P> static Table *table_of(P *, long) { return 0; }
 Table *table(Peer *peer) { return table_of(peer, 0); }
 
-// The template's `ring`, likewise.
+// Copies the peer ids of the template's `ring`. Returns their count, or -1 if there is no `ring`.
 template <class P> static auto ring_of(P *peer, long *numbers, int room, int)
     -> decltype(int(peer->mp2->ring.begin()->nodeAddress.addr[0])) {
   int count = 0;

@@ -1,4 +1,5 @@
-// Comes before each of the student's files.  It is precompiled, so it has the usual headers, too.
+// This header is included before each of the student's files. It is precompiled, so it also
+// includes the common standard headers.
 #include <assert.h>
 #include <math.h>
 #include <stdarg.h>
@@ -18,12 +19,14 @@
 #include <vector>
 
 class q_elt;
-// The student's code takes this message from its queue; null: it has found the queue empty.
+// Called when the student's code takes a message from its queue, or with null if the queue is
+// empty.
 void ringscope_taking(const void *buffer);
 
 namespace std {
-// The course's inbox.  It tells which message is being handled, from which lineage follows.
-// Messages cannot be fed one at a time instead: solutions count quorums once the inbox is empty.
+// This replaces the course's inbox queue. It reports which message is being handled, so that
+// effects can be traced to their cause. Delivering one message at a time would not work, because
+// solutions count quorums when the inbox is empty.
 template <class C> class queue<q_elt, C> {
   C c;
 
@@ -48,7 +51,7 @@ template <class C> class queue<q_elt, C> {
   void swap(queue &other) { c.swap(other.c); }
 };
 
-// Draws from the seed of the run, as `rand` does.
+// A replacement for `random_device` that depends only on the seed of the run, like `rand`.
 struct ringscope_random_device {
   typedef unsigned result_type;
   static constexpr unsigned min() { return 0; }

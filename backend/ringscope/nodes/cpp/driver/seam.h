@@ -1,11 +1,11 @@
-// Between `driver.cpp`, which knows nothing of the course, and `glue.cpp`, which sees its headers.
-// Names are in lower case, since a student's macros may have any name in upper case.
+// The interface between `driver.cpp`, which is independent of the course's headers, and `glue.cpp`,
+// which includes them. No name is all upper case, because it could clash with a student's macro.
 #include <map>
 #include <string>
 #include <vector>
 
 namespace ringscope {
-// As in `wire.py`.
+// The steps must be in the same order as in `wire.py`.
 enum class Step {
   construct, nodeStart, receiveMp1, nodeLoop, finishUpThisNode, updateRing, receiveMp2,
   checkMessages, clientCreate, clientRead, clientUpdate, clientDelete, findNodes, crash,
@@ -17,16 +17,17 @@ struct Peer;
 // --- glue.cpp
 void set_world(int clock, int peers, bool is_lossy);
 Peer *new_peer(int id, bool has_mp1);
-// Returns the numbers that the step asks for, if any.
+// Calls the student's function for `step`. Returns the answer if the step is a query.
 std::vector<long> run(Peer *peer, Step step, const char *key, const char *value);
 bool is_in_group(Peer *peer);
-// Gives it this `memberList` in place of MP1's: `count` numbers of peers.
+// Replaces the peer's `memberList` with the `count` peer ids in `numbers`.
 void take_members(Peer *peer, const char *numbers, int count);
 std::vector<long> member_list(Peer *peer);
-// These fill `numbers`, which has `room` for so many, and return their count.  They use no heap.
-int variables(Peer *peer, long *numbers, int room);  // as `wire.py` says of `VARIABLES`
-int ring(Peer *peer, long *numbers, int room);       // -1 if it cannot be found
-Table *table(Peer *peer);  // null if it cannot be found
+// These two write at most `room` values to `numbers`, and return the count. They do not use the
+// heap.
+int variables(Peer *peer, long *numbers, int room); // See `VARIABLES` in `wire.py`.
+int ring(Peer *peer, long *numbers, int room); // Returns -1 if there is no `ring`.
+Table *table(Peer *peer); // Returns null if there is no `hashTable`.
 
 // --- driver.cpp
 void *allocate(size_t size);

@@ -1,10 +1,10 @@
-// All that `driver.cpp` does differently on Linux and on macOS.
+// The parts of the driver that differ between Linux and macOS.
 #include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 
-// Defines `our_NAME`, which the linker takes for the library's function NAME.  Declarations of the
-// library differ between systems, so ours must not have the same name in C++.
+// REPLACE defines `our_NAME`, which the linker uses instead of the library function NAME. It needs
+// a different name in C++, because the library's declarations differ between systems.
 #define QUOTED(text) #text
 #define SYMBOL(prefix, name) QUOTED(prefix) #name
 #define REPLACE(type, name, parameters)                                             \
@@ -17,20 +17,21 @@
 #include <spawn.h>
 #include <sys/ucontext.h>
 
-// After a jump out of a handler that does not restore them, macOS never uses the signal stack again.
+// If a jump out of a handler does not restore the signal state, macOS stops using the signal stack.
 const int SAVES_SIGNALS = 1;
 const long MAXRSS_OF_MEGABYTE = 1 << 20;
 
 #define REPLACE_FAILED_ASSERTION(text) \
   REPLACE(void, __assert_rtn, (const char *, const char *, int, const char *text))
 
-// Returns where an address is in the program's file; 0: it is in a library.
+// Returns the offset of an address in the executable, or 0 if it is in a library.
 inline uint32_t offset_in_program(void *address) {
   uintptr_t offset = (char *)address - (char *)&_mh_execute_header;
   return offset < 1 << 28 ? offset : 0;
 }
 
-// Writes the stack of a signal's `context`, else the own one, up to the frame `top`.
+// Writes the return addresses up to the frame `top` into `frames`, and returns their count. It uses
+// the stack of a signal's `context` if there is one, and otherwise the current stack.
 inline int stack_of(void *context, char *top, void **frames, int room) {
   void **frame = (void **)__builtin_frame_address(0);
   int depth = 0;
@@ -47,16 +48,17 @@ inline int stack_of(void *context, char *top, void **frames, int room) {
   return depth;
 }
 
-// Returns which of these frames a signal has interrupted.
+// Returns the index of the frame that a signal has interrupted.
 inline int interrupted_in(void **, int) { return 0; }
 
 template <void (*print)(const char *, size_t)> FILE *file_that_calls() {
   return funopen(0, 0, [](void *, const char *text, int size) { return print(text, size), size; }, 0, 0);
 }
 
-// Returns if it has done so already, or if the system refuses.
+// Restarts the program without address randomisation. Returns only if that has already happened, or
+// if the system refuses.
 inline void restart_with_fixed_addresses(char **arguments) {
-  const short DISABLE_ASLR = 0x100;  // as debuggers use it
+  const short DISABLE_ASLR = 0x100; // Debuggers use the same flag.
   if (getenv("RINGSCOPE_RESTARTED")) return;
   setenv("RINGSCOPE_RESTARTED", "1", 1);
   posix_spawnattr_t attributes;
@@ -69,23 +71,25 @@ inline void restart_with_fixed_addresses(char **arguments) {
 #include <execinfo.h>
 #include <sys/personality.h>
 
-const int SAVES_SIGNALS = 0;  // which spares a system call for each of the student's calls
+const int SAVES_SIGNALS = 0; // This saves a system call for each call of the student's code.
 const long MAXRSS_OF_MEGABYTE = 1 << 10;
 
 #define REPLACE_FAILED_ASSERTION(text) \
   REPLACE(void, __assert_fail, (const char *text, const char *, unsigned, const char *))
 
-extern "C" char etext;  // the end of the code; it is linked with -no-pie
+extern "C" char etext; // The end of the code. The program is linked with -no-pie.
 
 inline uint32_t offset_in_program(void *address) {
-  uintptr_t plain = (uintptr_t)address & 0xffffffffffff;  // ARM signs it in the other bits
+  // ARM stores a signature in the other bits.
+  uintptr_t plain = (uintptr_t)address & 0xffffffffffff;
   return plain < (uintptr_t)&etext ? plain : 0;
 }
 
 // The C library has no frame pointers, but its unwinder passes through signals.
 inline int stack_of(void *, char *, void **frames, int room) { return backtrace(frames, room); }
 
-// The frames begin with those of the handler, and one of the system that returns from it.
+// The first frames belong to the handler, followed by one system frame that returns from the
+// signal.
 inline int interrupted_in(void **frames, int depth) {
   int handlers = 0;
   while (handlers < depth && offset_in_program(frames[handlers])) handlers++;

@@ -1,6 +1,8 @@
-"""The operating system of one peer that runs an ordinary Python program.
+"""A virtual operating system for one peer that runs a user's ordinary Python program.
 
-This package runs in the peer's own process, in the user's Python, and imports nothing of Ringscope.
-It replaces only the bottom: `_socket`, `select`, locks, the start of threads, clocks and chance.
-Python's own `socket`, `queue`, `selectors` and `asyncio` run on that unchanged.  Start with `peer`.
+This package runs in the peer's own process, in the user's Python, and imports nothing else from
+Ringscope. It replaces only the lowest layer: `_socket`, `select`, locks, thread creation, clocks
+and randomness. Python's own `socket`, `queue`, `selectors` and `asyncio` run unchanged on top.
+
+The main types are `Peer`, `Scheduler` (threads and time) and `Network`. Start reading at `peer`.
 """

@@ -1,4 +1,7 @@
-"""`Program` as it is inside a peer, where the user's file is executed for its methods."""
+"""Provide the version of `ringscope.Program` that exists inside a peer's process.
+
+The file with the user's subclass is executed again in each peer, so that its methods can run there.
+"""
 
 import sys
 from types import ModuleType
@@ -10,11 +13,11 @@ from .system import TERMINAL
 
 
 class RefusedError(Exception):
-    """An operation is not possible, and not done."""
+    """Raised by `Program.refuse` to report that a client operation was not carried out."""
 
 
 class Program:
-    """See `ringscope.Program`."""
+    """The base class of the user's `ringscope.Program` subclass inside a peer's process."""
 
     command: Any
     types: Any = ""
@@ -28,26 +31,26 @@ class Program:
         self.port, self.main = self.port_of(self.id), ModuleType("__main__")
 
     def host_of(self, peer: int) -> str:
-        """Return the name of a peer."""
+        """Return the host name of `peer`."""
         return NETWORK.hosts[peer]
 
     def ip_of(self, peer: int) -> str:
-        """Return the address of a peer."""
+        """Return the IP address of `peer`."""
         return NETWORK.ips[peer]
 
     def port_of(self, peer: int) -> int:
-        """Return the first of the `ports` of a peer; 0 if there are none."""
+        """Return the first port of `peer`, or 0 if the class declares no `ports`."""
         return self._ports[peer - 1][0] if self._ports else 0
 
     def prepare(self) -> None:
-        """Run before the program."""
+        """Called before the program starts. Subclasses may override this."""
 
     def view(self) -> dict[str, object]:
-        """Return what is to be seen of the peer."""
+        """Return the values that the dashboard shows for this peer. The default is empty."""
         return {}
 
     def find(self, name: str) -> Any:
-        """Return the program's object of the class with this name."""
+        """Return the program's instance of the class called `name`, or raise `LookupError`."""
         if name not in self._found:
             every = (one for holder, names in variables() for one in (holder, *names.values()))
             fitting = (one for one in every if name in (cls.__name__ for cls in type(one).__mro__))
@@ -57,19 +60,19 @@ class Program:
         return self._found[name]
 
     def type(self, text: str) -> None:
-        """Type these lines at the program's prompt."""
+        """Send the lines of `text` to the program's standard input."""
         TERMINAL.type(text)
 
     def refuse(self) -> NoReturn:
-        """End an operation as one that is not possible."""
+        """End the current client operation as refused, by raising `RefusedError`."""
         raise RefusedError
 
     def leave(self) -> None:
-        """Make the program leave its group."""
+        """Make the program leave its group, by typing the text in `leaves`."""
         self.type(self._text(self.leaves))
 
     def _text(self, setting: Any) -> str:
-        """Return a setting with the values of this peer."""
+        """Call `setting` if it is a method, or else fill in its placeholders like `{port}`."""
         if callable(setting):
             if not isinstance(given := setting() or "", str):
                 raise TypeError(f"{setting.__name__} must return a text, not {given!r}")
@@ -79,7 +82,10 @@ class Program:
 
 
 class _Anything(ModuleType):
-    """Stands for all of Ringscope that only the process outside needs, such as `Assumptions`."""
+    """A dummy `ringscope` module. Every attribute except `Program` returns the dummy itself.
+
+    It lets the user's file mention names such as `Assumptions`, which a peer does not need.
+    """
 
     __path__: Any = ()
     __all__ = ("Program",)
@@ -98,6 +104,6 @@ class _Anything(ModuleType):
 
 
 def hide_ringscope() -> None:
-    """Let the user's file import the stand-ins."""
+    """Make `import ringscope` return a dummy module in which only `Program` works."""
     stand_in = _Anything("ringscope")
     sys.modules.update({"ringscope": stand_in, "ringscope.workloads": stand_in})

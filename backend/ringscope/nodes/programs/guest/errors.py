@@ -1,4 +1,8 @@
-"""Exceptions that the program has not handled: where they come from, and whose fault they are."""
+"""Locate a program's exceptions, and decide whether the program or Ringscope is at fault.
+
+An exception may come from a feature that the virtual system lacks, or from an incomplete setup such
+as a missing module. The run then ends with an explanation, and the program is not blamed.
+"""
 
 import os
 import re
@@ -12,22 +16,22 @@ from .guard import RefusedLibraryError
 from .journal import OWN_FILES, RULES, UnsupportedError, give_up, note_limit, observe
 from .threads import LONG, SCHEDULER
 
-#: By module or class, what the real one has and the virtual one lacks.
+#: The attributes that the virtual version lacks, by the name of the module or class.
 _LEFT_OUT = {
     "select": ("epoll", "kqueue"),
     "selectors": ("EpollSelector", "KqueueSelector"),
     "socket": ("sendmsg", "recvmsg", "recvmsg_into", "ioctl", "send_fds", "recv_fds"),
     "Terminal": dir(sys.__stdin__),
 }
-#: Linux lacks these, too, so a program that handles their absence has met no limit.
+#: Linux also lacks these, so a program that handles their absence has not hit a limit of Ringscope.
 _NOT_ON_LINUX = ("kqueue", "KqueueSelector", "ioctl")
-#: By number of a future whose exception nobody has asked for: when to say so, its place, its text,
-#: and what the peer lacks, if that is its cause.
+#: The exceptions of futures that nobody has read yet, by the future's hash. Each value has the time
+#: to report it, its location, its description, and the missing feature that caused it (or "").
 _UNREAD: dict[int, tuple[float, str, str, str]] = {}
 
 
 def place_of(error: BaseException) -> str:
-    """Return the line of the user's code that has raised an exception."""
+    """Return the innermost `file:line` of the user's code in the traceback, or "" if none."""
     if isinstance(error, SyntaxError) and error.filename in OWN_FILES:
         return f"{error.filename}:{error.lineno}"
     lines = [(one.f_code.co_filename, line) for one, line in traceback.walk_tb(error.__traceback__)]
@@ -35,35 +39,41 @@ def place_of(error: BaseException) -> str:
 
 
 def describe(error: BaseException) -> str:
-    """Return its class and its text, in one line that is the same in each run."""
+    """Return an exception's type and message on one line, without memory addresses."""
     text = " ".join(str(error.msg if isinstance(error, SyntaxError) else error).split())
     return f"{type(error).__name__}: {re.sub(' at 0x[0-9a-f]+', '', text)}"[:300].removesuffix(": ")
 
 
 def excused(error: OSError, sentence: str) -> OSError:
-    """Return an exception that ends the run with `sentence`, unless the program handles it."""
+    """Mark `error` as not the program's fault, and return it.
+
+    If the program does not handle the exception, the run ends with the message `sentence`.
+    """
     vars(error)["_excuse_"] = sentence
     return error
 
 
 def excused_since_rules_10(error: OSError, sentence: str) -> OSError:
-    """Return what `excused` does; under older rules, return a plain exception."""
+    """Return `error`. From rules version 10 on, first mark it as not the program's fault."""
     return excused(error, sentence) if RULES.is_faithful else error
 
 
 def give_up_on(error: BaseException) -> None:
-    """End the run if an exception comes from what a peer lacks, and not from the program."""
+    """End the run if `error` comes from a limit of Ringscope or an incomplete setup, not a bug."""
     if sentence := _lack(error):
         give_up(sentence, place_of(error))
 
 
 def on_caught(is_probe: bool = False, error: BaseException | None = None) -> None:
-    """Make a remark if the program handles an exception that Linux would not have raised.
+    """Report a note if the program catches an exception that only a limit of Ringscope caused.
 
-    is_probe: the handler is for an `AttributeError`, so the program does without what is left out.
+    Args:
+        is_probe: Whether the handler catches `AttributeError`. If so, the program is testing for an
+            optional feature, and a missing attribute is not reported.
+        error: The exception. The default is the one being handled.
     """
     error = error or sys.exception()
-    if type(error) is BlockingIOError:  # a loop that polls catches thousands
+    if type(error) is BlockingIOError:  # A polling loop catches thousands of these.
         return
     if isinstance(error, AttributeError) and (is_probe or error.name in _NOT_ON_LINUX):
         return
@@ -72,13 +82,14 @@ def on_caught(is_probe: bool = False, error: BaseException | None = None) -> Non
 
 
 def _causes(error: BaseException | None) -> Iterator[BaseException]:
-    """Yield an exception and those before it, since libraries raise them anew with more words."""
+    """Yield `error` and its chain of `__context__`, because libraries often wrap exceptions."""
     while error:
         yield error
         error = error.__context__
 
 
 def _limit(error: BaseException) -> str:
+    """Describe the limit of Ringscope that caused `error`, or return "" if there is none."""
     if isinstance(error, AttributeError):
         kinds = [error.obj] if isinstance(error.obj, type(sys)) else type(error.obj).__mro__
         if any(error.name in _LEFT_OUT.get(getattr(one, "__name__", ""), ()) for one in kinds):
@@ -87,6 +98,7 @@ def _limit(error: BaseException) -> str:
 
 
 def _lack(error: BaseException) -> str:
+    """Describe the limit or setup problem that caused `error`, or return "" if there is none."""
     if RULES.is_faithful and (sentence := _limit(error)):
         return sentence
     functions = [one.f_code.co_qualname for one, _ in traceback.walk_tb(error.__traceback__)]
@@ -114,7 +126,10 @@ def _lack(error: BaseException) -> str:
 
 
 def watch_futures(cls: Any) -> None:
-    """Note the exceptions of tasks and pools, of which Python says nothing until somebody asks."""
+    """Patch the future class `cls` to track exceptions that the program never retrieves.
+
+    Python stays silent about such an exception until the result is requested.
+    """
     store = cls.set_exception
 
     def set_exception(self: Any, error: Any) -> None:
@@ -130,7 +145,7 @@ def watch_futures(cls: Any) -> None:
                 return read(self, *arguments, **options)
             finally:
                 note_read(self)
-                del self  # or its exception would keep it alive
+                del self  # Otherwise the exception's traceback would keep the future alive.
 
         return method
 
@@ -140,13 +155,16 @@ def watch_futures(cls: Any) -> None:
 
 
 def note_read(future: object) -> None:
-    """Learn that the exception of a future is known, if it has one."""
+    """Record that the exception of `future`, if it has one, has been retrieved."""
     if _UNREAD:
         _UNREAD.pop(hash(future), None)
 
 
 def check_unread() -> float:
-    """Remark on exceptions that have long been unread; return when to look again."""
+    """Report the exceptions of futures that nobody has retrieved for `LONG` seconds.
+
+    Returns the simulated time of the next check, or infinity if none is needed.
+    """
     for number, (due, where, text, lack) in [*_UNREAD.items()]:
         if SCHEDULER.until <= due:
             return due

@@ -1,6 +1,6 @@
-"""Keeps a peer from the real network, other processes and others' files.
+"""Keep a peer's program away from the real network, other processes, and files outside its folder.
 
-That stops accidents, and is no sandbox: code in C, or code that wants to, gets past it.
+This prevents accidents, but it is not a sandbox. C extensions and malicious code can bypass it.
 """
 
 import os
@@ -16,7 +16,7 @@ REFUSED_LIBRARIES = (
     "pycares", "aiodns", "psycopg", "psycopg2", "MySQLdb", "confluent_kafka", "mpi4py", "ray",
     "pyuv", "netifaces",
 )  # fmt: skip
-#: By audit event, what a peer cannot do.
+#: The forbidden audit events, each with a description for the error message.
 _REFUSED = {
     **dict.fromkeys(("os.fork", "os.forkpty", "os.system", "os.exec"), "start a process"),
     **dict.fromkeys(("os.posix_spawn", "subprocess.Popen"), "start a process"),
@@ -26,7 +26,7 @@ _REFUSED = {
     **dict.fromkeys(("socket.getaddrinfo", "socket.gethostbyname"), "ask a real name server"),
     **dict.fromkeys(("socket.gethostbyaddr", "socket.getnameinfo"), "ask a real name server"),
 }
-#: By audit event, which of its arguments are paths that change.
+#: For each audit event that modifies files, the indexes of the arguments that are modified paths.
 _CHANGING = {
     **dict.fromkeys(("open", "os.remove", "os.rmdir", "os.mkdir", "os.truncate"), (0,)),
     "os.chmod": (0,),
@@ -34,21 +34,23 @@ _CHANGING = {
     "os.rename": (0, 1),
     **dict.fromkeys(("os.link", "os.symlink"), (1,)),
 }
-#: Audit events that would hand the number of a virtual socket to the real system.
+#: Audit events that would pass the descriptor of a virtual socket to the real system.
 _CONTROLLING = ("fcntl.fcntl", "fcntl.ioctl")
 _WATCHED = frozenset({*_REFUSED, *_CHANGING, *_CONTROLLING, "ctypes.dlsym"})
 
 
 class RefusedLibraryError(ImportError):
-    """A library would bypass the virtual system."""
+    """Raised when a program imports a library that would bypass the virtual system."""
 
 
 class Guard:
-    """An audit hook, and a finder of modules.
+    """Blocks access to the real system, by means of an audit hook and an import hook.
 
-    is_on: False while the template does its own work; folders: in which files may change.
-    left_out: the files of the program that were too large to be copied.
-    virtual_files: the numbers of its sockets and its input.
+    Attributes:
+        is_on: Whether the audit hook is active. It is off while the template process forks peers.
+        folders: The folders in which the program may modify files.
+        left_out: The program's files that were too large to be copied.
+        virtual_files: The file descriptors of the virtual sockets and of standard input.
     """
 
     def __init__(self) -> None:
@@ -58,9 +60,10 @@ class Guard:
         self.virtual_files: Collection[int] = ()
 
     def install(self) -> None:
-        """Begin to watch."""
+        """Install the audit hook and the import hook in this process."""
 
-        def hook(event: str, arguments: tuple[Any, ...]) -> None:  # a function is called faster
+        # A plain function is faster to call than a method.
+        def hook(event: str, arguments: tuple[Any, ...]) -> None:
             if event in _WATCHED and self.is_on:
                 self._check(event, arguments)
 
@@ -68,7 +71,7 @@ class Guard:
         sys.addaudithook(hook)
 
     def find_spec(self, name: str, *_: object) -> None:
-        """Raise `RefusedLibraryError` if `name` is such a library, and no module of the user."""
+        """Raise `RefusedLibraryError` if `name` is a forbidden library and not a user module."""
         own = (os.path.join(one, name + end) for one in sys.path[:1] for end in ("", ".py"))
         if name in REFUSED_LIBRARIES and not any(map(os.path.exists, own)):
             raise RefusedLibraryError(
@@ -85,7 +88,8 @@ class Guard:
                 unsupported("raise an exception in another thread")
             return
         if event == "open" and arguments[0] in ("/dev/stdin", *self.virtual_files):
-            if arguments[0] in ("/dev/stdin", 0):  # harmless unless it needs what is typed
+            # This is harmless unless the program needs the typed input.
+            if arguments[0] in ("/dev/stdin", 0):
                 tolerate("open a socket or its input as a file")
             elif RULES.is_faithful:
                 unsupported("open a socket or its input as a file")

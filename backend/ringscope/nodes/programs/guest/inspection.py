@@ -1,4 +1,4 @@
-"""Finds the variables of a running program, and reads those that may be its member list."""
+"""Search the variables of a running program, and read those that may be its member list."""
 
 import marshal
 import re
@@ -14,7 +14,7 @@ from .loops import is_own, locals_of
 from .network import NETWORK
 from .threads import SCHEDULER
 
-#: The members of a list, and those of them that are suspected.
+#: The peers in a member list, and the subset of them that is suspected.
 Listed = tuple[list[int], list[int]]
 
 _LIST_NAME = re.compile("(?i)member|peers|nodes|neighbo|alive|live|active|table|group|ring|^ml$")
@@ -24,9 +24,10 @@ _BOXES = (dict, list, tuple, set, frozenset, deque)
 
 
 def variables() -> Iterator[tuple[object, dict[str, Any]]]:
-    """Yield the user's modules and objects, the nearest first, each with its variables.
+    """Yield `(holder, variables)` for the user's modules, objects and running functions.
 
-    The variables of a running function have None in the place of an object.
+    The search is breadth-first, starting at `__main__` and the threads. For the local variables of
+    a function, `holder` is None.
     """
     waiting, seen = deque[Any]([sys.modules["__main__"]]), set[int]()
     for task in SCHEDULER.tasks:
@@ -34,7 +35,7 @@ def variables() -> Iterator[tuple[object, dict[str, Any]]]:
         waiting += (locals_of(one) for one in own if one.f_code.co_flags & 1)
         waiting += filter(is_own, [task.thread])
     waiting += map(locals_of, _coroutines())
-    kept = []  # so that no address comes twice
+    kept = []  # Keep the objects alive, so that their ids are not reused.
     while waiting:
         if id(holder := waiting.popleft()) not in seen:
             seen.add(id(holder))
@@ -45,14 +46,14 @@ def variables() -> Iterator[tuple[object, dict[str, Any]]]:
 
 
 def event_loop() -> Any:
-    """Return the loop of asyncio that runs in one of the threads; None if there is none."""
+    """Return the asyncio event loop that is running in any thread, or None if there is none."""
     every = (frame for task in SCHEDULER.tasks for frame in frames(task.gr_frame))
     running = (one for one in every if one.f_code.co_qualname == "BaseEventLoop.run_forever")
     return next((locals_of(one)["self"] for one in running), None)
 
 
 def _coroutines() -> list[Any]:
-    """Return the frames of the user's coroutines that tasks of asyncio run."""
+    """Return the frames of the user's coroutines that are running as asyncio tasks."""
     loop = "asyncio" in sys.modules and event_loop()
     tasks = sorted(sys.modules["asyncio.tasks"].all_tasks(loop), key=hash) if loop else ()
     found = (getattr(one.get_coro(), "cr_frame", None) for one in tasks)
@@ -60,7 +61,10 @@ def _coroutines() -> list[Any]:
 
 
 def plain(value: Any, depth: int = 8) -> Any:
-    """Return a copy that has only built-in types."""
+    """Return a copy of `value` that has only built-in types, so that `marshal` can send it.
+
+    The user's objects become dicts. Other objects, and any deeper than `depth`, become strings.
+    """
     if value is None or type(value) in (str, int, float, bool, bytes):
         return value
     if isinstance(value, Enum):
@@ -82,7 +86,10 @@ def _key(value: object, depth: int) -> object:
 
 
 def _words(value: Any, depth: int = 3) -> list[Any]:
-    """Return the texts and whole numbers in a value; a truth value counts as its name."""
+    """Return all strings, integers and enum names nested in `value`.
+
+    A boolean field gives its name: `{"is_alive": False}` gives "not alive".
+    """
     if (kind := type(value)) is str or kind is int:
         return [value]
     if isinstance(value, Enum):
@@ -103,7 +110,11 @@ def _words(value: Any, depth: int = 3) -> list[Any]:
 
 
 class MemberLists:
-    """Reads the variable `name`; for "*", all whose names suggest a member list."""
+    """Reads member lists from the program's variables.
+
+    `name` is the variable to read. With "*", every variable whose name suggests a member list is
+    read.
+    """
 
     def __init__(self, name: str) -> None:
         self._name, self._searched = name, -1.0
@@ -118,17 +129,18 @@ class MemberLists:
         self._meaning = lru_cache(4096)(self._meaning_of)
 
     def _meaning_of(self, word: str) -> tuple[int, bool, bool]:
+        """Return the peer that `word` names (or 0), and whether it means "gone" or "suspected"."""
         found = self._pattern.search(word)
         is_gone, is_suspected = bool(_GONE.match(word)), bool(_SUSPECTED.match(word))
         return self._peers[found[1]] if found else 0, is_gone, is_suspected
 
     def peers_in(self, values: Any) -> list[int]:
-        """Return the peers that the user's `view` names by number, host, address or port."""
+        """Return the sorted peers that `values` refer to by number, host, IP address or port."""
         numbers = {one for one in values if type(one) is int and 0 < one <= len(NETWORK.hosts)}
         return sorted({*numbers, *(self._read([*values]) or ([], []))[0]})
 
     def _read(self, value: Any) -> Listed | None:
-        """Return None if no entry names a peer."""
+        """Return the members and suspects listed in `value`, or None if it mentions no peer."""
         if not isinstance(value, _BOXES):
             return None
         members, suspects, names_peers = set(), set(), False
@@ -148,24 +160,27 @@ class MemberLists:
         return (sorted(members), sorted(suspects)) if names_peers else None
 
     def read(self) -> dict[str, Listed]:
-        """Return by name of the variable what it lists."""
+        """Return `(members, suspects)` for each variable that holds a member list, by its name."""
         if SCHEDULER.now - self._searched >= (1 if self._holders else 0.1):
             self._searched, self._holders = SCHEDULER.now, dict(self._search())
         found = {label: names.get(name) for label, (names, name) in self._holders.items()}
         return {label: self._read_again(label, value) for label, value in found.items()}
 
     def _read_again(self, label: str, value: Any) -> Listed:
-        """Most looks find a list as it was, which its bytes show much sooner."""
+        """Parse a member list, or reuse the last result if its marshalled bytes are unchanged."""
         try:
             content = marshal.dumps(value, FORMAT)
-        except ValueError:  # it has objects
+        except ValueError:  # The value contains objects that cannot be marshalled.
             return self._read(value) or ([], [])
         if label not in self._last or self._last[label][0] != content:
             self._last[label] = content, self._read(value) or ([], [])
         return self._last[label][1]
 
     def _search(self) -> Iterator[tuple[str, tuple[dict[str, Any], str]]]:
-        """Yield the variables, each once; one in a class such as `Members` has that in its name."""
+        """Yield `(label, (namespace, name))` once for each variable that holds a member list.
+
+        The label includes the class if only the class name mentions members, as in `Members.table`.
+        """
         labels = set()
         for holder, names in variables():
             owner = type(holder).__name__
@@ -177,5 +192,6 @@ class MemberLists:
                 label += LOCAL * (holder is None)
                 if (fits or label == self._name) and label not in labels and self._read(value):
                     labels.add(label)
-                    # Other variables of a function must not outlive it.
+                    # Copy only this local variable, so that the function's other locals can be
+                    # freed.
                     yield label, (names if holder is not None else {name: value}, name)

@@ -1,8 +1,11 @@
-"""What a peer tells Ringscope, and the pipe between them.
+"""Collect the records that a peer reports to Ringscope, and send them through a pipe.
 
-A request and its reply are plain values in `marshal`'s format, each after its length.  The reply to
-a turn is `(wake, steps)`: the tick of the next turn, and `(cause, number, threads, records)` for
-each packet, each client, and the rest of the tick.  A record is a tuple that begins with its tag.
+Each request and reply is a four-byte length, followed by a value in `marshal` format. The reply to
+a turn is `(wake, steps)`, where `wake` is the tick of the next turn. A step is
+`(cause, number, threads, records)`, and covers one packet, one client request or a part of the
+remaining tick. A record is a tuple that starts with a tag, such as "sent".
+
+This module also has the functions that report features which the virtual system does not support.
 """
 
 import marshal
@@ -13,19 +16,19 @@ from collections.abc import Iterator
 from types import FrameType
 from typing import Any, NoReturn
 
-#: The newest format in which equal values have equal bytes.
+#: The newest `marshal` version in which equal values always give equal bytes.
 FORMAT = 2
-#: Numbers of virtual files begin here, and leave the smaller ones to real files.
+#: The first virtual file descriptor. Smaller numbers are left to real files.
 FIRST_FD = 1000
-#: Follows the name of a member list that is a variable of a function.
+#: The suffix for the name of a member list that is a local variable.
 LOCAL = " (local)"
-#: The kind of the remarks that `note_limit` makes.
+#: The kind of the notes that `note_limit` reports.
 LIMIT = "limit"
 #: The records of the current step.
 RECORDS: list[tuple[Any, ...]] = []
 #: The names under which the user's files were compiled.
 OWN_FILES: set[str] = set()
-#: Modules that only pass a call on to the system, so that their caller has asked for it.
+#: Modules that only forward calls to the system. Their calls are attributed to their caller.
 _WRAPPERS = (
     "subprocess", "os", "socket", "ssl", "multiprocessing", "asyncio", "concurrent", "logging",
     "pathlib", "shutil", __package__,
@@ -37,15 +40,15 @@ _noted: set[tuple[str, str]] = set()
 
 
 class UnsupportedError(OSError):
-    """The virtual system lacks something, so the program is not to blame."""
+    """Raised when a program uses a feature that Ringscope's virtual system lacks."""
 
 
 class Rules:
-    """What the rules of the run change in a peer.
+    """The behaviour of a peer that depends on the version of the run's rules.
 
     Attributes:
-        is_faithful: False under rules before 10.  A call must then do what it did in release
-            0.10, without a new refusal, exception or remark.
+        is_faithful: True from rules version 10 on, which follow Linux more closely. If it is False,
+            each call must behave as in release 0.10, without any new refusal, exception or note.
     """
 
     is_faithful = True
@@ -55,16 +58,20 @@ RULES = Rules()
 
 
 class Pipe:
-    """The peer's end.  When Ringscope closes the other one, the peer ends as in a power cut."""
+    """The peer's end of the pipe to Ringscope.
+
+    When Ringscope closes its end, the peer deletes its folder and exits without running more user
+    code.
+    """
 
     fd, home = -1, ""
 
     def receive(self) -> Any:
-        """Return the next request."""
+        """Wait for the next request from Ringscope, and return it."""
         return marshal.loads(self._read(int.from_bytes(self._read(4), "big")))
 
     def send(self, reply: Any) -> None:
-        """Answer the last request."""
+        """Send the reply to the last request."""
         data = marshal.dumps(reply, FORMAT)
         rest = memoryview(len(data).to_bytes(4, "big") + data)
         try:
@@ -98,9 +105,10 @@ def frames(frame: FrameType | None) -> Iterator[FrameType]:
 
 
 def place(frame: FrameType | None = None) -> str:
-    """Return `file:line` of the innermost call in the user's code; empty if there is none."""
+    """Return `file:line` of the innermost call in the user's code, or "" if there is none."""
     frame = frame or sys._getframe(1)
-    while frame:  # `f_code` is slow, since each look at it calls the guard
+    # Check the globals first. Reading `f_code` is slow, because it calls the audit hook.
+    while frame:
         if "_is_own_" in frame.f_globals and (file := frame.f_code.co_filename) in OWN_FILES:
             return f"{file}:{frame.f_lineno}"
         frame = frame.f_back
@@ -108,7 +116,10 @@ def place(frame: FrameType | None = None) -> str:
 
 
 def observe(kind: str, sentence: str, where: str | None = None) -> None:
-    """Tell the user what the system sees, once for each kind and line."""
+    """Report `sentence` to the user as a note, at most once for each `kind` and location.
+
+    `where` is a `file:line` location. The default is the current line of the user's code.
+    """
     where = place() if where is None else where
     if (kind, where) not in _noted:
         _noted.add((kind, where))
@@ -116,7 +127,7 @@ def observe(kind: str, sentence: str, where: str | None = None) -> None:
 
 
 def give_up(sentence: str, where: str) -> NoReturn:
-    """End the run for a reason that is no fault of the program."""
+    """End the run with the message `sentence`, for a reason that is not the program's fault."""
     reply = f"{where}: {sentence}" if where else sentence
     while True:
         PIPE.send(reply)
@@ -124,21 +135,22 @@ def give_up(sentence: str, where: str) -> NoReturn:
 
 
 def failure(number: int) -> OSError:
-    """Return the exception for an error number."""
+    """Return the `OSError` for the `errno` value `number`, with the system's usual message."""
     return OSError(number, os.strerror(number))
 
 
 def describe_limit(what: str, cure: str = _CURE) -> str:
-    """Return the sentence for something that a peer cannot do."""
+    """Return the message that a peer cannot do `action`, followed by the suggested `fix`."""
     return (
         f"a peer cannot {what}, which is a limit of Ringscope and no fault of the program; {cure}"
     )
 
 
 def note_limit(sentence: str, where: str | None = None) -> None:
-    """Report that the program has met a limit of Ringscope, and goes on.
+    """Report a note that the program has hit a limit of Ringscope, and let it continue.
 
-    Many programs work without the missing feature.  The trial refuses those that do not.
+    Many programs work without the missing feature, and the trial run rejects those that do not.
+    Under rules before version 10, nothing is reported.
     """
     if RULES.is_faithful:
         observe(LIMIT, f"{sentence[0].upper()}{sentence[1:]}.", where)
@@ -155,32 +167,37 @@ def is_called_by_user() -> bool:
 
 
 def refuse(what: str, cure: str = _CURE) -> NoReturn:
-    """End the run, also if a library asks for `what`.
+    """End the run because `action` is not supported, even if only a library attempted it.
 
-    Use it only where going on would give a wrong result, and only if `RULES.is_faithful`.
+    Use this only if continuing would give a wrong result, and only if `RULES.is_faithful`.
     """
-    if PIPE.fd < 0:  # the template imports ahead, and a peer will try again
+    # The template process is preloading a library. Each peer will import it again later.
+    if PIPE.fd < 0:
         raise UnsupportedError(describe_limit(what, cure))
     give_up(describe_limit(what, cure), place())
 
 
 def unsupported(what: str, cure: str = _CURE) -> NoReturn:
-    """Refuse `what`.  The run ends if the user's own code asks for it; a library may do without."""
+    """Reject the unsupported `action`, and end the run if the user's own code attempted it.
+
+    A library gets an `UnsupportedError` instead, because it may have a fallback.
+    """
     if is_called_by_user():
         refuse(what, cure)
     raise UnsupportedError(describe_limit(what, cure))
 
 
 def unsupported_with_note(what: str, cure: str = _CURE) -> NoReturn:
-    """Do as `unsupported` does, and report the limit in case a library hides the exception."""
+    """Call `unsupported`, but first report a note in case a library hides the exception."""
     note_limit(describe_limit(what, cure))
     unsupported(what, cure)
 
 
 def tolerate(what: str) -> None:
-    """Let the user's own code use the real system for `what`, with a remark.
+    """Allow the user's own code to use the real system for `action`, and report a note.
 
-    Under rules 10 a library gets an `UnsupportedError`, as it did in release 0.11.0.
+    A library gets an `UnsupportedError` instead, as in release 0.11.0. Under rules before version
+    10, this function does nothing.
     """
     if RULES.is_faithful and not is_called_by_user():
         raise UnsupportedError(describe_limit(what))

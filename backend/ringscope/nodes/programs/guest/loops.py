@@ -1,8 +1,11 @@
-"""Compiles the user's files so that no loop stops the clock, and no set depends on addresses.
+"""Compile the user's files with hooks that make a program run in simulated time and repeatably.
 
-Each `while` reports its rounds.  A loop *polls* if, without having waited, it finds the same values
-in two rounds in a row.  Its thread then dozes until something may have changed.
-Each `except` reports what it has caught, so that none hides a limit of the virtual system.
+- Simulated time passes only while threads wait, so a busy loop would stop the clock. Each `while`
+  loop therefore calls a hook. If its variables are the same in two consecutive iterations without a
+  wait, the loop is *polling*, and its thread sleeps until something may have changed.
+- The default hash depends on memory addresses, which would change the order of sets between runs.
+  The user's classes therefore get serial numbers as hashes.
+- Each `except` clause calls a hook, so that it cannot hide a limit of the virtual system.
 """
 
 import ast
@@ -24,28 +27,32 @@ from greenlet import getcurrent
 from .journal import OWN_FILES, observe
 from .threads import SCHEDULER
 
-#: Rounds after which a loop is examined: at first, and once it is known to poll.
+#: The iterations after which a loop is checked for polling: at first, and once it is known to poll.
 _SUSPICIOUS, _KNOWN = 1_000, 3
-#: Rounds that a loop which computes gets in a tick.
+#: The iterations that a loop which is not polling may run in one tick.
 _ROUNDS = 100_000
 _SIZED = (list, dict, set, deque, bytearray)
 
 _polling: set[str] = set()
-_numbers: dict[int, int] = {}  # by address
+_numbers: dict[int, int] = {}  # The serial numbers that serve as hashes, by object id.
 _serial = count(1)
-_getpid = os.getpid  # the real one
+_getpid = os.getpid  # Saved before `system.install` replaces it.
 
 
 def locals_of(frame: FrameType) -> dict[str, Any]:
-    """Return its variables.  Up to Python 3.12 the frame would keep them alive, so it forgets."""
+    """Return a copy of the local variables of `frame`.
+
+    Up to Python 3.12, reading `f_locals` leaves a snapshot in the frame. It is cleared here,
+    because it would keep the objects alive.
+    """
     found = dict(names := frame.f_locals)
-    if type(names) is dict and frame.f_code.co_flags & 1:  # the frame of a function
+    if type(names) is dict and frame.f_code.co_flags & 1:  # This flag marks a function's frame.
         names.clear()
     return found
 
 
 def is_own(value: Any) -> bool:
-    """Return whether it is a module of the user, or an object of a class in one."""
+    """Return whether `value` is a module of the user, or an instance of a user's class."""
     kind: Any = type(value)
     return bool(vars(value).get("_is_own_")) if kind is ModuleType else _is_own_class(kind)
 
@@ -57,7 +64,7 @@ def _is_own_class(kind: Any) -> bool:
 
 @cache
 def _telling_part(kind: Any) -> str:
-    """Return what shows whether an object of this class has changed; empty if nothing does."""
+    """Return what to compare for instances of `kind`, such as "length", or "" for nothing."""
     if kind in (int, str, bytes, bool, float, ModuleType):
         return {float: "rounded", ModuleType: "module"}.get(kind, "value")
     if issubclass(kind, _SIZED):
@@ -66,6 +73,7 @@ def _telling_part(kind: Any) -> str:
 
 
 def _state(values: Any, depth: int) -> list[object]:
+    """Return a cheap summary of `values`, which is compared to detect a loop without progress."""
     found: list[object] = []
     for one in values:
         kind: Any = type(one)
@@ -75,7 +83,7 @@ def _state(values: Any, depth: int) -> list[object]:
             found.append(one)
         elif part == "length":
             found.append(len(one))
-        elif part == "rounded":  # a look at the clock changes little
+        elif part == "rounded":  # Ignore the tiny steps between clock readings.
             found.append(round(one, 2))
         elif depth and (part == "variables" or is_own(one)):
             found += _state(getattr(one, "__dict__", {}).values(), depth - 1)
@@ -118,7 +126,10 @@ def _number(self: object) -> int:
 
 
 def numbered(cls: Any) -> Any:
-    """Let the objects of a class hash to the order in which they are first hashed."""
+    """Make instances of `cls` hash to a serial number instead of their address, and return `cls`.
+
+    Numbers are assigned on first use. A class with its own `__hash__` is left unchanged.
+    """
     is_plain = isinstance(cls, type) and not issubclass(cls, type) and cls.__weakrefoffset__
     if is_plain and cls.__hash__ is object.__hash__:
         cls.__hash__ = _number
@@ -154,27 +165,29 @@ class _Hooks(ast.NodeTransformer):
 
 
 class Compiler:
-    """Compiles the files below `roots`, and keeps the results in the folder `cache`."""
+    """Compiles the user's files under `roots` with hooks, and caches them in a folder."""
 
     def __init__(self) -> None:
         self.roots: list[str] = []
         self.cache = ""
-        self._known: dict[tuple[str, bytes], CodeType] = {}  # by name and text
+        # The key is the file's name and source.
+        self._known: dict[tuple[str, bytes], CodeType] = {}
         vars(builtins).update(_on_entry_=_on_entry, _on_round_=_on_round, _numbered_=numbered)
 
     def name_of(self, path: str) -> str:
-        """Return how messages name a file of the user; empty for any other file."""
+        """Return `path` relative to the user's folder, or "" if it is outside the `roots`."""
         path = os.path.abspath(path)
         return next((path[len(one) + 1 :] for one in self.roots if path.startswith(one + "/")), "")
 
     def code_of(self, path: str) -> CodeType:
-        """Return the code of a file of the user."""
+        """Return the compiled code of the user's file `path`, and add its name to `OWN_FILES`."""
         OWN_FILES.add(name := self.name_of(path))
         with open(path, "rb") as file:
             source = file.read()
         if (name, source) not in self._known:
             kept = os.path.join(self.cache, sha256(name.encode() + b"\0" + source).hexdigest())
-            with warnings.catch_warnings(action="ignore"):  # only the first peer would print them
+            # Only the first peer compiles the file, so only that peer would print the warnings.
+            with warnings.catch_warnings(action="ignore"):
                 if not os.path.exists(kept):
                     tree = _Hooks(name).visit(ast.parse(source, name))
                     with open(draft := f"{kept}.{_getpid()}", "wb") as file:

@@ -1,8 +1,8 @@
-"""Names, addresses and ports, and UDP over EmulNet's packets.
+"""Simulate host names, IP addresses, ports and UDP on top of EmulNet, the emulated network.
 
-A packet is `(kind, from port, to port, data, header)`, and may be lost, late or duplicated.
-A closed port answers the datagram of a connected socket with `refused`, as ICMP does.  Linux
-answers all, but no other socket would notice.
+A packet is `(kind, source port, destination port, data, header)`, and may be lost, delayed or
+duplicated. If a connected socket sends to a closed port, the reply is a "refused" packet, like an
+ICMP error. Linux sends this error for all datagrams, but only a connected socket notices it.
 """
 
 import _socket
@@ -33,25 +33,29 @@ Address = tuple[str, int]
 Packet = tuple[str, int, int, bytes, tuple[int, ...]]
 
 UDP, TCP = _socket.SOCK_DGRAM, _socket.SOCK_STREAM
-#: As for `poll`.
+#: The event bits, with the same values as in `select.poll`.
 READ, WRITE, ERROR, HANG_UP = 1, 4, 8, 16
 ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
 #: The headers of a datagram from a connected socket, and of a broadcast.
 CONNECTED, FOR_ALL = (1,), (2,)
 _KNOWN = {"": ANY, "localhost": LOOPBACK, "<broadcast>": "255.255.255.255"}
-#: As on Linux, the bytes that a datagram takes in a buffer besides its own.
+#: The extra bytes that each datagram uses in a receive buffer, as on Linux.
 _OVERHEAD = 768
-#: Among peers on one host, a port that the system chooses leaves the peer's number as remainder.
+#: If all peers share a host, an automatically chosen port modulo this number is the peer's number.
 _SHARES = 64
 
 
 class End:
-    """What the system keeps for a socket; as such, one of UDP.
+    """The system's state for one socket. This class is for UDP, and `Stream` extends it for TCP.
 
-    host, port: it is bound to; chosen_at: the line for which the system has chosen that port.
-    queue: datagrams with their senders, or the connections that wait to be accepted.
-    is_shut: it sends nothing more; at_end: nothing more will arrive.
-    options: by name, those that are set; partner: the other end of a `socketpair`.
+    Attributes:
+        host, port: The local address. The port is 0 until the socket is bound.
+        chosen_at: If the system chose the port, the `file:line` that caused it. Otherwise None.
+        queue: The received `(data, sender)` pairs, or the connections waiting to be accepted.
+        is_shut: Whether the socket has been shut down for sending.
+        at_end: Whether no more data will arrive.
+        options: The socket options that have been set, by name.
+        partner: The other end, if this socket belongs to a `socketpair`.
     """
 
     type: int = UDP
@@ -65,49 +69,50 @@ class End:
         self.queue: deque[Any] = deque()
         self.options: dict[str, Any] = {}
         self.error, self.at_end, self.is_shut = 0, False, False
-        self._earlier: list[End] = []  # that share its port; the last one that is open has it
+        # The sockets that were bound to the same port before. The newest open socket owns the port.
+        self._earlier: list[End] = []
 
     def events(self) -> int:
-        """Return what would not block."""
+        """Return the `poll` event bits that are ready, such as `READ | WRITE`."""
         found = (READ if self.queue or self.at_end else 0) | (ERROR if self.error else 0)
         return found | (0 if self.partner and self.partner.is_full() else WRITE)
 
     def option(self, name: str) -> Any:
-        """Return the value by which it behaves."""
+        """Return a socket option's value. Under rules before version 10, return its default."""
         return self.options.get(name, DEFAULTS[name]) if NETWORK.is_faithful else DEFAULTS[name]
 
     def on_option(self) -> None:
-        """Learn that an option has changed."""
+        """Called after a socket option has changed."""
 
     def take_error(self) -> int:
-        """Return the number of its error, and forget it."""
+        """Return and clear the socket's pending `errno` value, which is 0 if there is no error."""
         error, self.error = self.error, 0
         return error
 
     def has_finished(self) -> bool:
-        """Return whether both ends of its connection have said goodbye."""
+        """Return whether both sides have shut down the connection. This is always False for UDP."""
         return False
 
     def is_full(self) -> bool:
-        """Return whether it has no room for another datagram."""
+        """Return whether the receive buffer is full."""
         return bool(sum(len(one) + _OVERHEAD for one, _ in self.queue) >= self.option("SO_RCVBUF"))
 
     def is_listening(self) -> bool:
-        """Return whether it takes connections."""
+        """Return whether the socket accepts connections. This is always False for UDP."""
         return False
 
     def sharers(self) -> list["End"]:
-        """Return itself, and the open sockets that had its port before, the last one first."""
+        """Return this socket and the older open sockets that share its port, newest first."""
         return [self, *(one for one in reversed(self._earlier) if one.fd in NETWORK.open)]
 
     def check_sharing(self, other: "End") -> None:
-        """Raise `OSError` unless both may have the same port."""
+        """Raise `EADDRINUSE` unless the options of both sockets allow them to share a port."""
         names = ["SO_REUSEPORT"] + ["SO_REUSEADDR"] * (not other.is_listening())
         if not any(self.options.get(one) and other.options.get(one) for one in names):
             raise failure(errno.EADDRINUSE)
 
     def bind(self, host: str = ANY, port: int = 0) -> None:
-        """Take a port; 0: any free one."""
+        """Bind the socket to `host` and `port`. If `port` is 0, choose a free port."""
         if not port:
             port, self.chosen_at = NETWORK.free_port(self.type), place()
         if other := NETWORK.bound.get((self.type, port)):
@@ -119,7 +124,7 @@ class End:
         self.host, self.port, NETWORK.bound[self.type, port] = host, port, self
 
     def close(self) -> None:
-        """Give up the port."""
+        """Close the socket, and release its port or pass it to an earlier socket that shares it."""
         NETWORK.open.pop(self.fd, None)
         if NETWORK.bound.get((self.type, self.port)) is self:
             del NETWORK.bound[self.type, self.port]
@@ -130,13 +135,18 @@ class End:
 
 
 class Network:
-    """The network as peer `me` sees it.
+    """The network as seen by the peer with the number `me`.
 
-    hosts, ips: by peer; owners: by port its peer, if they all share one host, else empty.
-    open: by number of the file; bound: by type and port; closed_at: by port, its socket's line.
-    is_up: the program has begun, so that a packet which nothing takes is worth a remark.
-    lacks: the limit to report if the program has no other socket, and its line.
-    is_faithful: False under rules before 10, whose runs stay as they were.
+    Attributes:
+        hosts, ips: The host name and the IP address of each peer.
+        owners: If all peers share one host, the peer for each declared port. Otherwise empty.
+        open: The open sockets, by file descriptor.
+        bound: The bound sockets, by `(socket type, port)`.
+        closed_at: For each closed UDP port that the system chose, the `file:line` that opened it.
+        is_up: Whether the program has started. Only then is a datagram for an unopened port
+            reported.
+        lacks: The message and location of a failed attempt to open an IPv6 socket, if any.
+        is_faithful: False under rules before version 10, whose runs must not change.
     """
 
     def __init__(self) -> None:
@@ -147,13 +157,14 @@ class Network:
         self.open: dict[int, End] = {}
         self.bound: dict[tuple[int, int], End] = {}
         self.closed_at: dict[int, str] = {}
-        self._peers: dict[str, int] = {}  # by address, and by name without its domain
-        self._unanswered: tuple[float, int, str] | None = None  # the first packet: time, peer, line
+        self._peers: dict[str, int] = {}  # The peers by IP address and by short host name.
+        # The time, destination and source line of the first packet sent, until any packet arrives.
+        self._unanswered: tuple[float, int, str] | None = None
         self._has_heard = False
         self.lacks: tuple[str, str] | None = None
 
     def configure(self, setup: dict[str, Any]) -> None:
-        """Take over the names of the peers."""
+        """Set this peer's number, the rules, and the names, addresses and ports of all peers."""
         self.me, self.size = setup["id"], len(setup["peers"])
         self.is_faithful = RULES.is_faithful = "is_faithful" in setup
         self.hosts, self.ips = (dict(enumerate(setup[name], 1)) for name in ("hosts", "ips"))
@@ -162,7 +173,7 @@ class Network:
         self._peers |= {ip: peer for peer, ip in self.ips.items()}
 
     def resolve(self, name: Any) -> str:
-        """Return the address of a host."""
+        """Return the IP address of the host `name`. Raises `socket.gaierror` if it is unknown."""
         name = name.decode() if isinstance(name, bytes | bytearray) else name
         if not self.is_faithful and not name:
             return ANY
@@ -179,7 +190,7 @@ class Network:
             return known
         if peer := self._peers.get(name.partition(".")[0].lower()):
             return self.ips[peer]
-        if ":" not in name or name.count(":") == 1:  # else a library tries IPv6
+        if ":" not in name or name.count(":") == 1:  # With more colons, a library is trying IPv6.
             observe("unknown-host", f"No peer is called {name!r}; name the peers in hosts.")
         error = _socket.gaierror(_socket.EAI_NONAME, "Name or service not known")
         if re.fullmatch(r"[\da-f]*(:[\da-f]*){2,}", name):
@@ -187,17 +198,17 @@ class Network:
             raise excused_since_rules_10(error, limit)
         if (
             re.fullmatch(r"[\w.-]+", name) and not is_number
-        ):  # no real host has any other name either
+        ):  # Any other name would also fail on a real network.
             raise excused(error, f"the program needs the host {name}; name it in hosts")
         raise error
 
     def peer_at(self, ip: str) -> int:
-        """Return the peer with an address; 0 if there is none."""
+        """Return the number of the peer with the address `ip`, or 0 if there is none."""
         is_local = ip in (ANY, self.ips[self.me]) or ip.startswith("127.")
         return self.me if is_local else self._peers.get(ip, 0)
 
     def route(self, type: int, ip: str, port: int) -> int:
-        """Return the peer that gets what is sent there; 0 if none does."""
+        """Return the peer that receives packets sent to `ip` and `port`, or 0 if there is none."""
         if 224 <= int(ip.partition(".")[0]) < 240:
             unsupported_with_note("use multicast")
         if not (peer := self.peer_at(ip)):
@@ -206,14 +217,17 @@ class Network:
             return peer
         if port in self.owners:
             return self.owners[port]
-        # A further port of each peer lies as far from its declared one as here.
+        # Assume that each peer's extra ports have the same offsets from its declared port as ours.
         mine = next(one for one, peer in self.owners.items() if peer == self.me)
         fixed = (one.port for one in self.bound.values() if one.chosen_at is None)
         others = (self.owners.get(port - own + mine) for own in fixed)
         return next(filter(None, others), port % _SHARES if port >= 32768 else self.me)
 
     def misses(self, type: int, ip: str, port: int) -> bool:
-        """Return whether the peer addresses itself, and has that port at another address."""
+        """Return whether `ip` is this peer, but `port` is bound to another of its addresses.
+
+        If so, a packet cannot arrive, and a note is reported to the user.
+        """
         end = self.bound.get((type, port))
         if not end or end.host in (ANY, LOOPBACK if ip == ANY else ip) or not self.is_faithful:
             return False
@@ -222,7 +236,7 @@ class Network:
         return is_own
 
     def free_port(self, type: int) -> int:
-        """Return a port that no socket has."""
+        """Return a random unused port for a socket of the given `type`."""
         for _ in range(1000):
             port = SCHEDULER.random.randrange(32768, 60928)
             port += self.me - port % _SHARES if self.owners else 0
@@ -231,14 +245,17 @@ class Network:
         raise failure(errno.EADDRINUSE)
 
     def send(self, peer: int, packet: Packet, where: str) -> None:
-        """Hand a packet for another peer to EmulNet; `where`: the line that has sent it."""
+        """Send `packet` to another peer, or drop it if `peer` is 0. `where` is the sending line."""
         if peer:
             RECORDS.append(("sent", peer, packet, where))
             if not (self._has_heard or self._unanswered or packet[0] == "refused"):
                 self._unanswered = SCHEDULER.now, peer, where
 
     def listener(self, type: int, peer: int, port: int) -> End | None:
-        """Return the socket that takes a packet from `peer`."""
+        """Return the socket at `port` that receives packets from `peer`, or None if there is none.
+
+        This also reports likely mistakes, such as a port that is bound to localhost.
+        """
         end = self.bound.get((type, port))
         if end and end.host == LOOPBACK and peer != self.me and not self.owners:
             sentence = f"Port {port} is bound to localhost, so no other peer can reach it."
@@ -255,11 +272,11 @@ class Network:
         return end
 
     def transmit(self, peer: int, packet: Packet, ip: str, where: str) -> None:
-        """Send a packet of UDP; `ip`: its sender, if it stays on this peer."""
+        """Send a UDP packet to `peer`. A packet to this peer arrives at once, from `ip`."""
         self.receive(peer, packet, ip) if peer == self.me else self.send(peer, packet, where)
 
     def receive(self, peer: int, packet: Packet, ip: str) -> None:
-        """Handle a packet of UDP that `peer` has sent from `ip`."""
+        """Deliver a UDP packet that `peer` sent from the address `ip` to the matching sockets."""
         kind, source, port, data, header = packet
         if kind == "refused":
             for one in last.sharers() if (last := self.bound.get((UDP, port))) else ():
@@ -284,17 +301,20 @@ class Network:
                 observe("overflow", f"Port {port} is read too slowly, so datagrams are lost.", "")
 
     def note_packet(self) -> None:
-        """Learn that another peer has sent something."""
+        """Record that a packet has arrived from another peer."""
         self._has_heard, self._unanswered = True, None
 
     def check_lack(self) -> None:
-        """Make a remark if the program has asked for IPv6, and has opened no other socket."""
+        """Report a note if opening an IPv6 socket failed, and no other socket is open."""
         lack, self.lacks = self.lacks, None
         if lack and all(one.partner or not fd for fd, one in self.open.items()):
             note_limit(*lack)
 
     def check_silence(self) -> float:
-        """Remark on a first packet that nothing has followed; return when to look again."""
+        """Report a note if nothing has arrived for `LONG` seconds after the peer's first packet.
+
+        Returns the simulated time of the next check, or infinity if none is needed.
+        """
         if self._unanswered is None:
             return inf
         since, peer, where = self._unanswered

@@ -1,4 +1,4 @@
-"""The options and flags that a socket takes.  Any other option is ignored, with a remark."""
+"""Define the supported socket options and flags. Other options are ignored with a note."""
 
 import _socket
 import errno
@@ -8,36 +8,39 @@ from typing import Any
 
 from .journal import RULES, failure, observe, refuse, unsupported_with_note
 
-#: Those that the virtual system obeys, each with its default on Linux.
+#: The options that the virtual system implements, each with its default on Linux.
 _OBEYED: dict[str, Any] = {
     "SO_REUSEADDR": False, "SO_REUSEPORT": False, "SO_BROADCAST": False, "SO_RCVBUF": 212_992,
     "SO_RCVTIMEO": (0, 0), "SO_SNDTIMEO": (0, 0), "SO_LINGER": (0, 0), "SO_KEEPALIVE": False,
     "TCP_KEEPIDLE": 7200, "TCP_KEEPINTVL": 75, "TCP_KEEPCNT": 9, "TCP_USER_TIMEOUT": 0,
     "TCP_SYNCNT": 6, "SO_SNDBUF": 212_992,
 }  # fmt: skip
-#: Those that are only kept.  They tune how a stream is cut, on which no program can rely;
-#: or they concern routers, which no run has, or urgent data and multicast, which are refused.
+#: The options that are stored but have no effect. They concern how a stream is split into packets
+#: (which no program can rely on), routers (which no run has), or urgent data and multicast (which
+#: are refused).
 _KEPT: dict[str, Any] = {
     "TCP_NODELAY": False, "TCP_QUICKACK": True, "TCP_CORK": False, "TCP_MAXSEG": 536,
     "TCP_FASTOPEN": 0, "IP_TTL": 64, "IP_TOS": 0, "SO_PRIORITY": 0,
     "SO_DONTROUTE": False, "SO_OOBINLINE": False, "IP_MULTICAST_TTL": 1, "IP_MULTICAST_LOOP": True,
 }  # fmt: skip
-#: Those that are ignored, with a remark unless they are set to their default.
+#: The options that are ignored, with a note unless they are set to their default.
 _FIXED: dict[str, Any] = {"SO_RCVLOWAT": 1, "SO_DEBUG": False, "TCP_DEFER_ACCEPT": 0}
 DEFAULTS = _OBEYED | _KEPT | _FIXED
-#: Those that only describe a socket.
+#: The read-only options.
 _FACTS = ("SO_TYPE", "SO_ERROR", "SO_ACCEPTCONN", "SO_DOMAIN", "SO_PROTOCOL")
 _RANGES = {
     "TCP_KEEPIDLE": range(1, 32768), "TCP_KEEPINTVL": range(1, 32768), "TCP_KEEPCNT": range(1, 128),
     "TCP_SYNCNT": range(1, 128), "TCP_USER_TIMEOUT": range(2**31), "IP_TTL": range(1, 256),
 }  # fmt: skip
-#: The structures of C in which some are given.
+#: The `struct` formats of the options whose value is a C structure.
 _LAYOUTS = {"SO_RCVTIMEO": "ll", "SO_SNDTIMEO": "ll", "SO_LINGER": "ii"}
-#: The bytes that a buffer has at least, and that a program may ask for; it gets twice as many.
+#: The minimum buffer sizes and the largest size that can be requested, in bytes. As on Linux, a
+#: requested size is doubled.
 _SMALLEST, _LARGEST = {"SO_RCVBUF": 2304, "SO_SNDBUF": 4608}, 4 * 2**20
 
 _LEVELS = {"SO": _socket.SOL_SOCKET, "IP": _socket.IPPROTO_IP, "TCP": _socket.IPPROTO_TCP}
-#: By level and number.  Some names share a number, so the known ones come last.
+#: The option names by `(level, number)`. Some names share a number, so the supported ones come last
+#: and take precedence.
 _NAMES = {
     (_LEVELS[prefix], getattr(_socket, name)): name.replace("TCP_KEEPALIVE", "TCP_KEEPIDLE")
     for name in (*dir(_socket), *DEFAULTS, *_FACTS)
@@ -55,7 +58,7 @@ _REFUSED_FLAGS = _flags("OOB", "ERRQUEUE", "FASTOPEN")
 
 
 def check_flags(flags: int, is_stream: bool) -> None:
-    """End the run if a flag of a `send` or `recv` changes the data, and is not simulated."""
+    """End the run if `flags` of `send` or `recv` has an unsupported flag that affects the data."""
     refused = _REFUSED_FLAGS | (_socket.MSG_TRUNC if is_stream else _MORE)
     if RULES.is_faithful and (others := index(flags) & refused):
         names = (one for one in dir(_socket) if one.startswith("MSG_"))
@@ -64,7 +67,7 @@ def check_flags(flags: int, is_stream: bool) -> None:
 
 
 def name_of(level: int, number: int) -> str:
-    """Return the name of an option, and make a remark unless it is a known one."""
+    """Return the name of a socket option, and report a note if the option is not supported."""
     name = _NAMES.get((index(level), index(number)), f"{number} of level {level}")
     if name in ("IP_ADD_MEMBERSHIP", "IP_ADD_SOURCE_MEMBERSHIP"):
         unsupported_with_note("use multicast")
@@ -82,7 +85,7 @@ def _note_ignored(name: str) -> None:
 
 
 def decode(name: str, given: Any) -> Any:
-    """Return the value that an option has after `setsockopt`."""
+    """Validate and convert the value `given` to `setsockopt`, raising `OSError` as Linux would."""
     if name in _FACTS:
         raise failure(errno.ENOPROTOOPT)
     data = struct.pack("i", given) if isinstance(given, int) else bytes(memoryview(given))
@@ -104,10 +107,11 @@ def decode(name: str, given: Any) -> Any:
 
 
 def encode(name: str, value: Any, size: int) -> int | bytes:
-    """Return the value of an option as `getsockopt` does: so many bytes, or else a number.
+    """Encode an option's value for `getsockopt`: at most `size` bytes, or an int if `size` is 0.
 
-    The value is None for an unknown option that was never set.  Most of those are flags that are
-    off.  A structure such as `TCP_INFO` cannot be made up, so asking for one ends the run.
+    `value` is None for an unsupported option that was never set. As an int it reads as 0, since
+    most such options are flags. Reading it as bytes ends the run, because a structure such as
+    `TCP_INFO` cannot be made up.
     """
     if not _is_known(name):
         if value is None and size:

@@ -1,4 +1,4 @@
-"""One life of a peer: it starts the program, and takes a turn for each request."""
+"""Run one incarnation of a peer: start the user's program, and advance it one tick per request."""
 
 import atexit
 import gc
@@ -29,24 +29,31 @@ from .network import NETWORK, Packet
 from .system import CHANCE, EPOCH, HELPER
 from .threads import SCHEDULER, wait
 
-#: Seconds between two packets of one tick at most.
+#: The maximum simulated time between two packets of the same tick, in seconds.
 _GAP = 1e-4
-#: Seconds that a program has to start before anything is typed, or the next one starts.
+#: The seconds to wait after starting a program or typing a line, before the next one follows.
 _STARTUP = 0.5
-#: So many threads of a tick get a step of their own; a look after each of all would be slow.
+#: How many thread switches per tick are reported as separate steps. Inspecting the program after
+#: every switch would be slow.
 _APART = 3
-#: Turns between two searches for garbage; those of Python would depend on what is cached.
+#: The turns between two garbage collections. Automatic collection is off, because its timing would
+#: depend on what is cached.
 _COLLECT_EVERY = 50
 _SYSTEM_HOOK = sys.excepthook
 
 
 class Peer:
-    """`setup` has the program's place and the settings of this life; see `nodes.programs.life`."""
+    """One peer that runs the user's program, from its start until it stops.
+
+    `setup` has the location of the program and the peer's settings. `nodes.programs.life` creates
+    it.
+    """
 
     def __init__(self, setup: dict[str, Any]) -> None:
         self._setup, self._length, self._home = setup, setup["tick_ms"] / 1000, PIPE.home
         self._steps: list[tuple[Any, ...]] = []
-        self._seen: dict[str, object] = {}  # by tag, the last record about its variables
+        # The last reported view and member lists, by record tag.
+        self._seen: dict[str, object] = {}
         self._has_ended = self._is_leaving = self._has_view = self._has_joined = False
         self._turns, self._has_begun = 0, False
         for name, generator in {"own": random, "os": CHANCE, "threads": SCHEDULER.random}.items():
@@ -56,7 +63,7 @@ class Peer:
         tcp.Stream.timeout = max(tcp.Stream.timeout, 3 * self._length)
         NETWORK.configure(setup)
         if NETWORK.is_faithful and (platform := sys.modules.get("platform")):
-            vars(platform)["_uname_cache"] = None  # it may have the name that the template had
+            vars(platform)["_uname_cache"] = None  # The cache may hold the template's host name.
         self._lists = MemberLists(setup["member_list"])
         self._make_home()
         vars(os)["_exit"] = self._exit
@@ -82,7 +89,10 @@ class Peer:
         COMPILER.roots.insert(0, home)
 
     def disk(self) -> dict[str, bytes | None]:
-        """Return the files and folders that differ from the program's; None for a removed file."""
+        """Return the contents of the files that the program created or changed, by path.
+
+        A deleted file maps to None. A new folder has a trailing slash and empty contents.
+        """
         now, before = (dict(_contents(one)) for one in (self._home, self._setup["folder"]))
         gone = dict.fromkeys(one for one in before if one not in now and not one.endswith("/"))
         return {path: one for path, one in now.items() if before.get(path) != one} | gone
@@ -94,7 +104,8 @@ class Peer:
         hide_ringscope()
         OWN_FILES.add(setup["file"])
         module = sys.modules["ringscope_settings"] = ModuleType("ringscope_settings")
-        vars(module)["_is_own_"] = False  # its lines are named, but its objects are not searched
+        # Report lines of this module in locations, but do not search its objects for member lists.
+        vars(module)["_is_own_"] = False
         try:
             exec(compile(setup["source"], setup["file"], "exec"), vars(module))
             adapter = self._adapter = object.__new__(vars(module)[setup["class"]])
@@ -134,7 +145,10 @@ class Peer:
         self._has_joined = True
 
     def _enter(self, words: list[str]) -> list[str]:
-        """Set path and arguments as Python does for a command; return what follows `python`."""
+        """Set `sys.path` and `sys.argv` as Python would for a command, and return its arguments.
+
+        A leading `python` or `-u` is removed from `words`.
+        """
         while words and (words[0] == "-u" or os.path.basename(words[0]).startswith("python")):
             if words[0].endswith(".py"):
                 break
@@ -161,13 +175,13 @@ class Peer:
         exec(COMPILER.code_of(words[0]), vars(module))
 
     def _exit(self, status: int = 0) -> NoReturn:
-        """Stands for `os._exit`."""
+        """Replace `os._exit`: stop all threads of the program, but keep the process alive."""
         SCHEDULER.tasks.clear()
         while True:
             wait()
 
     def _on_error(self, error: BaseException, thread: str) -> None:
-        """Report an exception that nothing has caught; the other threads go on."""
+        """Report an uncaught exception in `thread`. The other threads keep running."""
         give_up_on(error)
         where, text = place_of(error), describe(error)
         if where.rpartition(":")[0] == self._setup["file"]:
@@ -175,7 +189,7 @@ class Peer:
         # The call of a thread's function or of a callback may fail before any of its lines runs.
         where = where or place() or getattr(getcurrent(), "started_at", "")
         print(f"Exception in thread {thread}, at {where}: {text}", file=sys.stderr)
-        # A thread that serves one connection may well end with it.
+        # It is normal for a thread that serves one connection to die when the connection breaks.
         is_cut_off = isinstance(error, ConnectionError | TimeoutError) and thread != "main"
         if is_cut_off or self._is_leaving:
             observe("dead-thread", f"The thread {thread} has ended with {text}.", where)
@@ -185,7 +199,10 @@ class Peer:
             _call_hook(error)
 
     def _serve(self, client: int, name: str, arguments: list[Any]) -> None:
-        """Carry out a client's operation, in a thread that may wait."""
+        """Run a client operation by calling the user's method `name`, and record the result.
+
+        This runs in its own thread, because the method may block.
+        """
         wait(lambda: self._has_begun if NETWORK.is_faithful else hasattr(self, "_adapter"))
         try:
             answer = getattr(self._adapter, name)(*arguments)
@@ -197,7 +214,7 @@ class Peer:
             RECORDS.append(("answer", client, True, plain(answer)))
         except RefusedError:
             RECORDS.append(("answer", client, False, None))
-        except Exception as error:  # the outcome is unknown
+        except Exception as error:  # The outcome of the operation is unknown.
             give_up_on(error)
             RECORDS.append(("unknown", client, place_of(error), describe(error)))
 
@@ -210,14 +227,21 @@ class Peer:
     def turn(
         self, tick: int, skew: int, packets: list[tuple[int, Packet]], requests: list[Any]
     ) -> tuple[int | None, list[tuple[Any, ...]]]:
-        """Run through one tick; return the tick of the next turn, if any, and the steps."""
+        """Run the program for one tick. Return the tick of the next turn (or None), and the steps.
+
+        Args:
+            skew: The offset of the peer's wall clock, in ticks.
+            packets: The `(sender, packet)` pairs that arrive in this tick.
+            requests: `(client, operation, arguments)` triples. Client 0 means "leave" or "kill".
+        """
         length, scheduler = self._length, SCHEDULER
         scheduler.now, scheduler.skew = max(scheduler.now, tick * length), skew * length
         until = scheduler.until = (tick + 1) * length
         gap, self._steps = min(_GAP, length / (2 * len(packets) + 2)), []
         if self._has_ended or (0, "kill", []) in requests:
             return self._tick_of(self._answer(packets), tick), self._steps
-        for number, (peer, packet) in enumerate(packets):  # as a program that keeps up sees them
+        # Let the program run after each packet, as if it were fast enough to keep up.
+        for number, (peer, packet) in enumerate(packets):
             _receive(peer, packet)
             scheduler.news += 1
             self._step("packet", number, min(until, scheduler.now + gap))
@@ -243,16 +267,19 @@ class Peer:
         return None if wake == inf else max(tick + 1, int(wake / self._length))
 
     def _end(self) -> None:
-        """Close all sockets, as the system does; no line of the program runs from now on."""
+        """Stop all threads and close all sockets, as the system does when a process exits."""
         self._has_ended, NETWORK.is_up = True, False
         SCHEDULER.tasks.clear()
         for end in [*NETWORK.open.values()]:
             end.close()
 
     def _answer(self, packets: list[tuple[int, Packet]]) -> float:
-        """Take the turn of a machine without its program; return when it has to act again."""
+        """Handle packets after the program has ended, as its operating system would.
+
+        Returns the simulated time at which TCP has to act again.
+        """
         self._end()
-        NETWORK.closed_at.clear()  # an answer for a dead program is worth no remark
+        NETWORK.closed_at.clear()  # A reply to a program that has ended needs no note.
         self._end_step("system", 0)
         for number, (peer, packet) in enumerate(packets):
             _receive(peer, packet)
@@ -279,7 +306,7 @@ class Peer:
         SCHEDULER.ran.clear()
 
     def _look(self) -> None:
-        """Report the view and the member lists, if they have changed."""
+        """Report the result of the user's `view` and the member lists, if they have changed."""
         lists = self._lists.read() if self._setup["member_list"] else {}
         try:
             view = dict(self._adapter.view())
@@ -289,13 +316,14 @@ class Peer:
                 lists = {"view": (members, suspects)}
             self._report("view", plain(view))
             self._has_view = True
-        except Exception as error:  # while a program starts or leaves, there is little to see
+        except Exception as error:  # `view` often fails while the program starts or leaves.
             self._report("no view", f"{place_of(error) or self._setup['file']}: {describe(error)}")
             if self._has_view and not self._is_leaving:
                 sentence = f"The method view of your class has raised {describe(error)}."
                 observe("view", f"{sentence} The page shows its last result.", place_of(error))
             lists = lists or self._seen.get("lists", {})  # type: ignore[assignment]
-        if self._has_joined and not self._is_leaving:  # those commands may well empty a list
+        # The commands for joining and leaving may empty a member list.
+        if self._has_joined and not self._is_leaving:
             self._report("lists", lists)
 
     def _report(self, tag: str, value: object) -> None:
@@ -322,7 +350,7 @@ def _spawn(function: Callable[[], object], title: str, daemon: bool = True) -> N
 
 
 def _call_hook(error: BaseException) -> None:
-    """Give an exception that ends a thread to the program's `excepthook`, if it has one."""
+    """Pass an exception that ends a thread to the program's own `excepthook`, if it has set one."""
     thread, parts = threading.current_thread(), (type(error), error, error.__traceback__)
     with suppress(Exception, SystemExit):
         if thread is threading.main_thread():
@@ -333,7 +361,7 @@ def _call_hook(error: BaseException) -> None:
 
 
 def _shut_down() -> None:
-    """Do what Python does when the main thread has ended: stop pools, wait, and run `atexit`."""
+    """Imitate Python's exit: stop thread pools, wait for non-daemon threads, run `atexit`."""
     for function in reversed(vars(threading)["_threading_atexits"]):
         function()
     wait(lambda: sum(not task.thread.daemon for task in SCHEDULER.tasks) == 1)
@@ -345,7 +373,7 @@ def _copy(source: str, target: str) -> None:
 
 
 def _contents(folder: str) -> Iterator[tuple[str, bytes]]:
-    """Yield the files below a folder, and its folders with a slash and without content."""
+    """Yield `(relative path, contents)` for each file, and `("path/", b"")` for each folder."""
     for inner, _, names in sorted(os.walk(folder)):
         prefix = f"{inner}/"[len(folder) + 1 :]
         yield from [(prefix, b"")] if prefix else []

@@ -1,6 +1,6 @@
-"""The calls that release 0.10 answered in another way, for runs under rules before 10.
+"""Implement socket calls as release 0.10 did, for runs under rules before version 10.
 
-These answers are not always those of Linux.  They stay because a stored run must keep its events.
+The results sometimes differ from Linux. They are kept so that a stored run gives the same events.
 """
 
 import _socket
@@ -13,7 +13,7 @@ _BUFFER_BYTES = 212_992
 
 
 def set_option(end: End, level: int, number: int, value: Any) -> None:
-    """Store any option as it is given.  Only sharing a port and broadcast have an effect."""
+    """Store a socket option without validating it. Only port reuse and broadcast have an effect."""
     if (level, number) == (_socket.IPPROTO_IP, _socket.IP_ADD_MEMBERSHIP):
         unsupported("use multicast")
     end.options[f"{level}/{number}"] = value
@@ -23,7 +23,7 @@ def set_option(end: End, level: int, number: int, value: Any) -> None:
 
 
 def get_option(end: End, level: int, number: int) -> Any:
-    """Return an option as it was set; one that was never set is 0, except for buffer sizes."""
+    """Return a socket option as it was set. The default is 0, except for the buffer sizes."""
     default = 0
     if level == _socket.SOL_SOCKET:
         if number == _socket.SO_ERROR:
@@ -36,7 +36,7 @@ def get_option(end: End, level: int, number: int) -> Any:
 
 
 def getaddrinfo(host: Any, port: Any, family: int, type: int, flags: int) -> list[Any]:
-    """Look up an address, and ignore all flags except `AI_PASSIVE`."""
+    """Implement `socket.getaddrinfo` for IPv4, ignoring all flags except `AI_PASSIVE`."""
     if family == _socket.AF_INET6:
         raise _socket.gaierror(_socket.EAI_FAMILY, "a peer has no IPv6")
     ip = NETWORK.resolve(host or (ANY if flags & _socket.AI_PASSIVE else LOOPBACK))
@@ -46,6 +46,6 @@ def getaddrinfo(host: Any, port: Any, family: int, type: int, flags: int) -> lis
 
 
 def find_host(name: str) -> tuple[str, list[str], list[str]]:
-    """Return what `gethostbyaddr` and `gethostbyname_ex` do, even for an unknown address."""
+    """Return `(host, aliases, addresses)` like `gethostbyaddr`, even for an unknown address."""
     peer = NETWORK.peer_at(ip := NETWORK.resolve(name))
     return "localhost" if ip == LOOPBACK else NETWORK.hosts.get(peer, name), [], [ip]

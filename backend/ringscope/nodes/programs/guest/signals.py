@@ -1,4 +1,4 @@
-"""Stands for the module `_signal`.  No signal ever comes, and sending one is refused."""
+"""Replace the module `_signal`. Handlers can be set, but a program cannot send signals."""
 
 import _signal  # type: ignore[import-not-found]
 import errno
@@ -14,7 +14,7 @@ _HANDLERS = {_signal.SIGINT: _signal.default_int_handler, _signal.SIGPIPE: _sign
 
 
 def get_handler(number: int) -> Any:
-    """Return the handler of a signal."""
+    """Return the handler that is set for the signal `number`, like `signal.getsignal`."""
     if not 0 < number < _signal.NSIG:
         raise ValueError("signal number out of range")
     return _HANDLERS.get(number, _signal.SIG_DFL)
@@ -36,12 +36,12 @@ def _set_handler(number: int, handler: Any) -> Any:
 
 
 def send(*_: object) -> None:
-    """Stands for all that sends a signal."""
+    """Reject the call as unsupported. This replaces every function that sends a signal."""
     unsupported_with_note("get signals")
 
 
 def install() -> None:
-    """Replace all of it."""
+    """Replace the functions of `_signal` with the virtual ones."""
     vars(_signal).update(
         dict.fromkeys(("raise_signal", "pthread_kill", "pidfd_send_signal"), send),
         signal=_set_handler,

@@ -1,4 +1,7 @@
-"""Stands for the modules `_socket` and `select`; Python's manual describes the methods."""
+"""Replace the modules `_socket` and `select` with versions that use the virtual network.
+
+The public functions and methods follow the standard library, so Python's manual describes them.
+"""
 
 import _signal  # type: ignore[import-not-found]
 import _socket
@@ -47,21 +50,22 @@ from .tcp import Stream
 from .threads import SCHEDULER, note_progress, wait
 
 _MAX_DATAGRAM = 65_507
-#: The bytes that one `send` takes, however small its buffer is.
+#: The bytes that one `send` accepts even if `SO_SNDBUF` is smaller.
 _SEGMENT = 65_536
-#: Seconds that sending a datagram takes.
+#: The simulated time that one send takes, in seconds.
 _SENDING = 5e-5
-#: A storm has so many datagrams in one second that are like an earlier one, or so many of any kind.
+#: A peer causes a storm if it exceeds either limit within one second: the first for repeated
+#: datagrams, or the second for all datagrams.
 _STORM_REPEATS, _STORM = 2_000, 15_000
-_INVALID = 32  # as for `poll`
+_INVALID = 32  # The value of `POLLNVAL`.
 _PROTOCOLS = {TCP: _socket.IPPROTO_TCP, UDP: _socket.IPPROTO_UDP}
-_MULTIPATH_TCP = 262  # to a program it looks like TCP
+_MULTIPATH_TCP = 262  # A program cannot distinguish this protocol from TCP.
 _READ_HANG_UP = getattr(real, "POLLRDHUP", 0)
 _NONBLOCK, _CLOEXEC = (getattr(_socket, one, 0) for one in ("SOCK_NONBLOCK", "SOCK_CLOEXEC"))
 
 
 class _StormWatch:
-    """Stops a peer that floods the network, since the run would hardly get on."""
+    """Stops a peer that floods the network with datagrams, which would stall the run."""
 
     def __init__(self) -> None:
         self._second, self._count, self._different = 0, 0, set[tuple[int, bytes]]()
@@ -101,7 +105,8 @@ def _new_end(family: int, type: int, proto: int) -> End:
         reason = "a peer has only UDP and TCP over IPv4, which is a limit of Ringscope"
         if family != _socket.AF_INET6 or not NETWORK.is_faithful:
             raise UnsupportedError(errno.EAFNOSUPPORT, reason)
-        NETWORK.lacks = reason, place()  # many programs do without, as on a machine that has none
+        # Many programs fall back to IPv4, as they would on a machine without IPv6.
+        NETWORK.lacks = reason, place()
         raise excused(failure(errno.EAFNOSUPPORT), reason)
     if proto not in (0, _PROTOCOLS[type]):
         raise failure(errno.EPROTONOSUPPORT)
@@ -111,7 +116,11 @@ def _new_end(family: int, type: int, proto: int) -> End:
 
 
 class Socket:
-    """The base class of `socket.socket`.  Its methods call none that a subclass may override."""
+    """The virtual base class of `socket.socket`, which replaces `_socket.socket`.
+
+    Its methods call each other as `Socket.method(self)`, so that a subclass's overrides are
+    bypassed.
+    """
 
     __slots__ = ("_end", "_kind", "timeout")
     family, type, proto = (property(lambda self, at=at: self._kind[at]) for at in range(3))  # type: ignore[misc]
@@ -134,7 +143,10 @@ class Socket:
         return self._end
 
     def _patience(self, event: int, flags: int = 0) -> float | None:
-        """Return the seconds that a call may wait.  A timeout of Python overrides all else."""
+        """Return the seconds that a read or write may block, or None for no limit.
+
+        A timeout from `settimeout` takes precedence over `flags` and the socket options.
+        """
         if self.timeout is not None or flags & _socket.MSG_DONTWAIT:
             return self.timeout or 0
         seconds, micro = self._open.option("SO_RCVTIMEO" if event == READ else "SO_SNDTIMEO")
@@ -143,7 +155,8 @@ class Socket:
     def _await(self, event: int, flags: int = 0, late: int = errno.EAGAIN) -> Any:
         end = self._open
         is_ready = wait(lambda: end.events() & (event | ERROR), self._patience(event, flags))
-        if self._end is None and self.timeout and NETWORK.is_faithful:  # by another thread
+        # Another thread has closed the socket.
+        if self._end is None and self.timeout and NETWORK.is_faithful:
             raise failure(errno.EBADF)
         if not is_ready:
             raise TimeoutError("timed out") if self.timeout else failure(late)
@@ -208,7 +221,7 @@ class Socket:
             self._await(WRITE, late=errno.EINPROGRESS)
 
     def _renew(self) -> Stream:
-        """Return a new end in the place of one that has failed to connect."""
+        """Replace the socket's `Stream` with a new one after a failed connection attempt."""
         (old := self._end).close()
         fresh = self._end = NETWORK.open[old.fd] = Stream()
         fresh.fd, fresh.options, fresh.proto = old.fd, old.options, old.proto
@@ -279,7 +292,7 @@ class Socket:
         return sent
 
     def _pass(self, data: bytes, flags: int) -> int:
-        """Send a datagram to the other end of a pair, which loses none."""
+        """Send a datagram to the other end of a `socketpair`, blocking if its buffer is full."""
         if (partner := self._await(WRITE, flags).partner).fd not in NETWORK.open:
             raise failure(errno.ECONNREFUSED)
         if self._open.is_shut:
@@ -299,7 +312,7 @@ class Socket:
             handler = _signal.SIG_IGN if flags & options.NO_SIGNAL else get_handler(_signal.SIGPIPE)
             if callable(handler):
                 handler(_signal.SIGPIPE, sys._getframe())
-            elif handler != _signal.SIG_IGN:  # Linux would kill the process
+            elif handler != _signal.SIG_IGN:  # Linux would kill the process.
                 refuse("get the signal SIGPIPE")
             raise failure(errno.EPIPE)
         room = end.room()
@@ -323,7 +336,8 @@ class Socket:
             raise ValueError("negative buffersize in recv")
         if getattr(end, "state", "") in ("new", "listening"):
             raise failure(errno.ENOTCONN)
-        # With a timeout of Python, the socket below does not block.
+        # With a timeout, Python makes the underlying socket non-blocking, so MSG_WAITALL is
+        # ignored.
         if (
             end.type == TCP
             and flags & _socket.MSG_WAITALL
@@ -459,7 +473,7 @@ def _bytes(data: Any) -> bytes:
 def socketpair(
     family: int = _socket.AF_UNIX, type: int = TCP, proto: int = 0
 ) -> tuple[Socket, ...]:
-    if not NETWORK.is_faithful:  # release 0.10 always made a connection of TCP
+    if not NETWORK.is_faithful:  # Release 0.10 always created a TCP connection.
         listener, client = Socket(), Socket()
         listener.listen()
         client.connect((LOOPBACK, listener.getsockname()[1]))
@@ -491,7 +505,7 @@ def getaddrinfo(
     other_protocols = "look up addresses for other protocols than UDP and TCP"
     if type not in (0, *_PROTOCOLS):
         refuse(other_protocols)
-    if proto not in (0, *_PROTOCOLS.values()):  # the address is the same for all protocols
+    if proto not in (0, *_PROTOCOLS.values()):  # The address is the same for all protocols.
         note_limit(describe_limit(other_protocols))
         proto = 0
     host, port = (one.decode() if isinstance(one, bytes) else one for one in (host, port))
@@ -556,12 +570,13 @@ def _fd(file: Any) -> int:
 
 
 def events_of(fd: int) -> int:
-    """Return what would not block."""
+    """Return the `poll` event bits that are ready for the virtual or real file descriptor `fd`."""
     if end := NETWORK.open.get(fd):
         return end.events()
     if fd >= FIRST_FD:
         return _INVALID
-    readable, writable, _ = real_select([fd], [fd], [], 0)  # a pipe between the peer's own threads
+    # A real descriptor is typically a pipe between the peer's own threads.
+    readable, writable, _ = real_select([fd], [fd], [], 0)
     return READ * len(readable) | WRITE * len(writable)
 
 
@@ -603,7 +618,7 @@ class Poll:
 def select(
     readers: Iterable[Any], writers: Iterable[Any], others: Iterable[Any], timeout: Any = None
 ) -> tuple[list[Any], ...]:
-    """None of `others` is ever ready, since no peer can send urgent data."""
+    """Implement `select.select`. The third result is always empty, as there is no urgent data."""
     asked = [[(one, _fd(one)) for one in files] for files in (readers, writers)]
     if NETWORK.is_faithful:
         asked.append([(one, _fd(one)) for one in others])
@@ -617,4 +632,5 @@ def select(
         return [[one for one, fd in some if events_of(fd) & (on | also)] for some, on in pairs]
 
     wait(lambda: any(ready()), timeout)
-    return *ready(_INVALID * NETWORK.is_faithful), []  # another thread may have closed one
+    # Another thread may have closed a socket during the wait, which also counts as ready.
+    return *ready(_INVALID * NETWORK.is_faithful), []

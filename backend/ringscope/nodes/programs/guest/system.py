@@ -1,4 +1,4 @@
-"""Puts the virtual clock, threads, sockets, chance and terminal in the place of the real ones."""
+"""Replace the real clocks, threads, sockets, randomness and terminal with virtual ones."""
 
 import _socket
 import _thread
@@ -38,17 +38,17 @@ from .loops import COMPILER, numbered
 from .network import NETWORK, READ, End
 from .threads import SCHEDULER, Lock, note_progress, wait
 
-#: What the wall clock and the monotonic one show when the run begins.
+#: The values of the wall clock and the monotonic clock at the start of a run, in seconds.
 EPOCH, _UPTIME = 1_760_000_000, 86_400
-#: Linux has further clocks, which Python does not name: the coarse ones, and those for alarms.
+#: The ids of Linux clocks that Python has no constants for, such as the coarse and alarm clocks.
 _MORE_WALL_CLOCKS, _MORE_STEADY_CLOCKS = (5, 8, 11), (6, 9)
 #: The name of the threads that Ringscope starts in a peer.
 HELPER = "Ringscope"
-#: Stands for the system's source of randomness.
+#: The seeded generator that replaces the system's source of randomness.
 CHANCE = random.Random(0)
-#: Characters that are kept of what one step prints.
+#: The maximum number of printed characters to keep in one record.
 _MAX_PRINTED = 10_000
-#: The functions of `os` that would hand the number of a virtual socket to the real system.
+#: The functions of `os` that would pass the descriptor of a virtual socket to the real system.
 _BY_NUMBER = (
     "read", "readv", "write", "writev", "sendfile", "close", "dup", "dup2", "fstat", "get_blocking",
     "set_blocking", "get_inheritable",
@@ -56,10 +56,12 @@ _BY_NUMBER = (
 
 
 def install() -> None:
-    """Replace all of it."""
-    for name in ("socket", "selectors", "queue", "logging"):  # they would keep the real things
+    """Patch the standard library of this process to use the virtual system."""
+    # Unload these modules, because they hold references to the real functions.
+    for name in ("socket", "selectors", "queue", "logging"):
         sys.modules.pop(name, None)
-    vars(sys)["modules"].update(_asyncio=None, _queue=None, _uuid=None)  # so would their C
+    # Block the C accelerators too, because they would use the real system.
+    vars(sys)["modules"].update(_asyncio=None, _queue=None, _uuid=None)
     _guard_times_of_files()
     _install_time()
     _install_threads()
@@ -75,13 +77,16 @@ def _set(owner: Any, /, **values: Any) -> None:
 
 
 def _deny(what: str) -> NoReturn:
-    """Fail as a call does that only the administrator may make."""
+    """Report a note and raise `EPERM`, like a system call that needs administrator rights."""
     note_limit(describe_limit(what))
     raise failure(errno.EPERM)
 
 
 def _guard_times_of_files() -> None:
-    """Make a remark if the program reads the time of a file that it has written, a real time."""
+    """Patch `os.stat_result` to report a note when a program reads a new file's timestamp.
+
+    Such a timestamp is in real time, not in simulated time.
+    """
     began = time.time() - 1
 
     def guarded(real: Any, unit: float, status: os.stat_result) -> Any:
@@ -132,7 +137,8 @@ def _install_time() -> None:
         getattr(time, f"CLOCK_{one}", None) for one in ("MONOTONIC", "MONOTONIC_RAW", "BOOTTIME")
     ]
     steady += _MORE_STEADY_CLOCKS
-    for name, clock in clocks.items():  # like a built-in, a static method binds no `self`
+    # Use static methods, because a built-in that is stored in a class does not bind `self` either.
+    for name, clock in clocks.items():
         in_ns = staticmethod(lambda clock=clock: int(clock() * 1e9))
         _set(time, **{name: staticmethod(clock), f"{name}_ns": in_ns})
     for name in ("localtime", "gmtime", "ctime"):
@@ -151,8 +157,8 @@ def _install_time() -> None:
     _set(os, times=lambda: os.times_result((busy(), 0.0, 0.0, 0.0, monotonic())))
     from datetime import UTC, date, datetime
 
-    # A subclass would be another type than that of `datetime.min`, or of what a library in C makes.
-    # So the methods go into the dictionaries of the real classes, which `setattr` would not allow.
+    # A subclass would differ from the type of `datetime.min` and of values created by C libraries.
+    # So we write into the dictionaries of the real classes, which `setattr` does not allow.
     of_date, of_datetime = (gc.get_referents(vars(one))[0] for one in (date, datetime))
     of_date["today"] = classmethod(lambda cls: cls.fromtimestamp(wall()))
     of_datetime["now"] = classmethod(lambda cls, tz=None: cls.fromtimestamp(wall(), tz))
@@ -168,7 +174,8 @@ def _install_threads() -> None:
     def start(self: Any) -> None:
         if hasattr(self, "_task_"):
             raise RuntimeError("threads can only be started once")
-        target = getattr(self, "function", None) or self._target  # the first is that of a timer
+        # A `Timer` stores its target in `function`.
+        target = getattr(self, "function", None) or self._target
         title = getattr(target, "__name__", type(self).__name__)
         self._task_ = SCHEDULER.spawn(self.run, self, title)
         self._ident = self._native_id = hash(self)
@@ -186,15 +193,18 @@ def _install_threads() -> None:
         return thread.ident
 
     def for_the_user(real: Callable[[], object], virtual: Callable[[], object]) -> object:
-        """Return a function that stays the real one for Python itself, as for `import`."""
+        """Return a function that calls `virtual` for the user's code, and `real` for other callers.
+
+        Python itself needs the real functions, for example during an import.
+        """
         return lambda: (virtual if "_is_own_" in sys._getframe(1).f_globals else real)()
 
     def set_hook(real: Callable[[Any], None], func: Any) -> None:
-        if func:  # it is stored, but no virtual thread calls it
+        if func:  # The hook is stored, but virtual threads never call it.
             note_limit(describe_limit("trace its threads"))
         real(func)
 
-    def threads() -> list[Any]:  # those without a title do the work of Ringscope
+    def threads() -> list[Any]:  # Threads without a title are Ringscope's own helpers.
         return [one.thread for one in SCHEDULER.tasks if one.title or not NETWORK.is_faithful]
 
     main: Any = threading.main_thread()
@@ -271,13 +281,13 @@ def _install_process() -> None:
             if not (text := TERMINAL.readline(size)) and size:
                 raise failure(errno.EAGAIN)
             return text.encode()
-        if is_blocking(fd):  # another thread may write to this pipe
+        if is_blocking(fd):  # Let other threads run, because one may write to this pipe.
             wait(lambda: sockets.events_of(fd) & READ)
         return read(fd, size)
 
     def without_sockets(name: str, real: Any, /, *given: Any, **options: Any) -> Any:
         is_socket = given and given[0] in NETWORK.open and given[0] >= FIRST_FD
-        if is_socket and NETWORK.is_faithful:  # asyncio does without
+        if is_socket and NETWORK.is_faithful:  # asyncio catches this error and uses a fallback.
             raise UnsupportedError(describe_limit(f"call os.{name} on a socket"))
         return real(*given, **options)
 
@@ -296,7 +306,7 @@ def _install_process() -> None:
         getppid=lambda: 4200,
         abort=signals.send,
         set_inheritable=lambda *_: None,
-        fsync=lambda fd: None,  # no crash loses what was written
+        fsync=lambda fd: None,  # A simulated crash never loses written data.
     )
     for name in _BY_NUMBER:
         setattr(os, name, staticmethod(partial(without_sockets, name, getattr(os, name))))
@@ -305,21 +315,21 @@ def _install_process() -> None:
 
 
 def _report_lost_error(loop: Any, context: dict[str, Any]) -> None:
-    """Stands for the handler of asyncio, which would only log what a callback or task raises."""
+    """Report an exception from an asyncio callback or task, which asyncio would only log."""
     if isinstance(error := context.get("exception"), Exception):
         note_read(context.get("future"))
         SCHEDULER.on_error(error, "asyncio")
 
 
 def _report_failed_request(*_: object) -> None:
-    """Stands for the handler of `socketserver`, which would only print the exception."""
+    """Report an exception from a `socketserver` request handler, which would only be printed."""
     if error := sys.exception():
         give_up_on(error)
         observe("dead-thread", f"A request has ended with {describe(error)}.", place_of(error))
 
 
 def _share_semaphores(module: Any) -> None:
-    """Let the threads of a peer wait for the locks of `multiprocessing`, which are real ones."""
+    """Patch the real locks of `multiprocessing`, so that waiting for one lets other threads run."""
 
     class SemLock(module._multiprocessing.SemLock):  # type: ignore[misc]
         owner = None
@@ -339,17 +349,17 @@ def _share_semaphores(module: Any) -> None:
 
 
 def _guard_async_exceptions(module: Any) -> None:
-    """Refuse the call of `PyThreadState_SetAsyncExc`, but not a program that only looks it up."""
+    """Patch `ctypes` so that `PyThreadState_SetAsyncExc` can be looked up, but not called."""
 
     def set_async_exception(*_: object) -> int:
         if NETWORK.is_faithful:
             unsupported("raise an exception in another thread")
-        return 0  # the real function finds no virtual thread
+        return 0  # The real function would not find a virtual thread either.
 
     _set(module.pythonapi, PyThreadState_SetAsyncExc=set_async_exception)
 
 
-#: By module, what is done to it once it has been imported.
+#: The patch to apply to each module after it has been imported.
 _AFTER_IMPORT: dict[str, Callable[[Any], object]] = {
     "asyncio.base_events": lambda module: _set(
         module.BaseEventLoop, default_exception_handler=_report_lost_error
@@ -371,13 +381,18 @@ _AFTER_IMPORT: dict[str, Callable[[Any], object]] = {
 
 def _install_loader() -> None:
     execute = SourceFileLoader.exec_module
-    importers: dict[str, object] = {}  # by module of the user, the thread that is executing it
+    # The thread that is currently importing each of the user's modules.
+    importers: dict[str, object] = {}
     awaiting: set[object] = set()
 
     def await_import(name: str) -> None:
-        """Stands for the lock of a module, which takes all threads of a peer for one."""
+        """Wait until another thread has finished importing the module `name`.
+
+        This replaces Python's import lock, which sees all virtual threads as one real thread.
+        """
         task: Any = getcurrent()
-        # An operation may import a module that runs for ever.
+        # Helper threads do not wait, because a client operation may import a module that runs
+        # forever.
         may_wait = task is not SCHEDULER.hub and task.thread.name != HELPER and NETWORK.is_faithful
         if may_wait and importers.get(name, task) not in (task, *awaiting):
             awaiting.add(task)
@@ -413,7 +428,7 @@ class _Keyboard(End):
 
 
 class Terminal(io.TextIOBase):
-    """Standard input, output or error, by its number.  The input never ends."""
+    """A virtual stdin, stdout or stderr, for `fd` 0, 1 or 2. The input never ends."""
 
     encoding, errors, line_buffering = "utf-8", "strict", True
 
@@ -422,12 +437,12 @@ class Terminal(io.TextIOBase):
         self.name = ("<stdin>", "<stdout>", "<stderr>")[fd]
 
     def type(self, text: str) -> None:
-        """Type these lines."""
+        """Add the lines of `text` to standard input, as if a user had typed them."""
         self._typed.queue.extend(f"{line}\n" for line in text.splitlines())
         SCHEDULER.news += 1
 
     def readline(self, size: int = -1) -> str:  # type: ignore[override]
-        """Wait for a line, unless the program has made its input non-blocking."""
+        """Wait for the next input line. Return "" if the input is non-blocking and has no line."""
         is_blocking = os.get_blocking(0) or not NETWORK.is_faithful
         if not wait(self._typed.events, None if is_blocking else 0):
             return ""
@@ -439,14 +454,17 @@ class Terminal(io.TextIOBase):
         return line
 
     def read(self, size: int | None = -1) -> str:
-        """Wait for so many characters, or for ever."""
+        """Wait for `size` characters, or forever if `size` is negative or None.
+
+        If the input is non-blocking, return only the characters that are available.
+        """
         text = ""
         while len(text) != size and (more := self.readline(1)):
             text += more
         return text
 
     def write(self, text: str) -> int:
-        """Report what is printed."""
+        """Record `text` as output of the program, and return its length."""
         if not isinstance(text, str):
             raise TypeError(f"write() argument must be str, not {type(text).__name__}")
         before = RECORDS.pop()[1] if RECORDS and RECORDS[-1][0] == "printed" else ""
@@ -454,19 +472,19 @@ class Terminal(io.TextIOBase):
         return len(text)
 
     def fileno(self) -> int:
-        """Return its number, which `select` understands."""
+        """Return the file descriptor, which can be passed to `select`."""
         return self._fd
 
     def readable(self) -> bool:
-        """Return whether it is the input."""
+        """Return whether this stream is standard input."""
         return self._fd == 0
 
     def writable(self) -> bool:
-        """Return whether it is an output."""
+        """Return whether this stream is standard output or standard error."""
         return self._fd != 0
 
     def reconfigure(self, **options: object) -> None:
-        """Change nothing."""
+        """Do nothing. This method exists because real text streams have it."""
 
 
 TERMINAL = Terminal(0)

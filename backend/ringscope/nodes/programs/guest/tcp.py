@@ -1,7 +1,8 @@
-"""TCP inside the peer, with handshake, retransmission and resets, so that all faults apply to it.
+"""Implement TCP with handshakes, retransmission and resets, so that all network faults affect it.
 
-The header of a packet is `(sender's token, receiver's token, number, confirmed)`.  Each end draws a
-token, which does the work of the first sequence number: no old packet fits a new connection.
+The header of a packet is `(sender's token, receiver's token, sequence number, acknowledgement)`.
+Each end picks a random token. Like TCP's initial sequence number, it keeps old packets out of a new
+connection.
 """
 
 import errno
@@ -13,34 +14,37 @@ from .journal import place
 from .network import ANY, ERROR, HANG_UP, LOOPBACK, NETWORK, READ, TCP, WRITE, End, Packet
 from .threads import SCHEDULER
 
-#: As on Linux, the seconds until it gives up sending.
+#: The seconds without an acknowledgement after which a connection times out, as on Linux.
 _SEND_PATIENCE = 924
-#: The bytes up to which Linux lets the buffers for sending and for receiving grow.
+#: The maximum sizes of the send buffer and the receive buffer in bytes, as on Linux.
 _UNCONFIRMED, _UNREAD = 4 * 2**20, 6 * 2**20
-#: Seconds for which the end that has said goodbye first keeps its port.
+#: The seconds for which a port stays reserved on the side that closed the connection first.
 _TIME_WAIT = 60
-#: Seconds between two attempts at most.  Linux waits up to 120, and so would recover later.
+#: The maximum seconds between retransmissions. Linux waits up to 120, so it would recover later.
 _LONGEST_PAUSE = 3.2
 
-#: By own token; and those that another peer has begun, by its token.
+#: All connections by their local token, and the incoming connections by their remote token.
 _STREAMS: dict[int, "Stream"] = {}
 _GREETED: dict[int, "Stream"] = {}
-#: Those that have something to repeat, to confirm or to keep alive, by own token.
+#: The connections that need a retransmission, acknowledgement or keep-alive, by local token.
 _BUSY: dict[int, "Stream"] = {}
-#: By port, until when it is kept, and for which connection.
+#: The ports in TIME_WAIT, each with its expiry time and its last connection.
 _ENDED: dict[int, tuple[float, "Stream"]] = {}
 
 
 class Stream(End):
-    """One end of a connection.
+    """One end of a virtual TCP connection, or a listening socket.
 
-    state: new, listening, connecting, greeted (it has answered a `syn`), open or over.
-    is_pending: no call of `connect` has told how the handshake went.
-    backlog: the connections that may wait besides the first; wanted: the bytes that `recv` awaits.
+    Attributes:
+        state: "new", "listening", "connecting", "greeted" (it has answered a SYN), "open" or
+            "over".
+        is_pending: Whether a later `connect` call still has to report the result of the handshake.
+        backlog: The argument of `listen`. One more connection than this may wait to be accepted.
+        wanted: The number of bytes that a `recv` with `MSG_WAITALL` is waiting for.
     """
 
     type = TCP
-    #: Seconds after which a packet is first repeated.
+    #: The seconds until the first retransmission of a packet.
     timeout = 0.2
     is_pending, backlog, wanted = False, 0, 0
 
@@ -50,12 +54,13 @@ class Stream(End):
         self._is_closed = self._owes_ack = self._has_fin = False
         self._heard_at, self._probes = SCHEDULER.now, 0
         self._peer = self._token = self._other = self._written = self._received = 0
-        self._unconfirmed: deque[tuple[int, bytes]] = deque()  # no data stands for the `fin`
-        self._early: dict[int, bytes] = {}  # by number, what has overtaken other data
+        # Each entry is `(sequence number, data)`. Empty data means FIN.
+        self._unconfirmed: deque[tuple[int, bytes]] = deque()
+        self._early: dict[int, bytes] = {}  # Data that arrived out of order, by sequence number.
         self._retry_at, self._since, self._pause, self._place = inf, 0.0, 0.0, ""
 
     def events(self) -> int:
-        """Return what would not block."""
+        """Return the `poll` event bits that are ready, such as `READ | WRITE`."""
         readable = READ if self.queue or self.buffer or self.at_end else 0
         is_idle = self.state in ("new", "over")
         writable = WRITE if is_idle or (self.state == "open" and self.room() > 0) else 0
@@ -63,22 +68,25 @@ class Stream(End):
         return readable | writable | hung_up | (ERROR if self.error else 0)
 
     def room(self) -> int:
-        """Return the bytes that it would take for sending."""
+        """Return the free space in the send buffer, in bytes."""
         if not NETWORK.is_faithful:
             return sys.maxsize
         return _UNCONFIRMED - (self._written - self._unconfirmed[0][0] if self._unconfirmed else 0)
 
     def is_listening(self) -> bool:
-        """Return whether it takes connections."""
+        """Return whether the socket accepts connections."""
         return self.state == "listening" and not self.at_end
 
     def has_finished(self) -> bool:
-        """Return whether both ends have said goodbye."""
+        """Return whether both sides have sent FIN, and everything sent from here is acknowledged.
+
+        This is always False for a `socketpair`, and under rules before version 10.
+        """
         is_done = self._has_fin and self.is_shut and not self._unconfirmed
         return is_done and not self.partner and NETWORK.is_faithful
 
     def bind(self, host: str = ANY, port: int = 0) -> None:
-        """Take a port, unless a connection has it, or has lately ended there."""
+        """Bind to a port, or raise `EADDRINUSE` if a socket or recent connection holds it."""
         if port and NETWORK.is_faithful:
             until, last = _ENDED.get(port, (0, self))
             for one in (*_STREAMS.values(), *[last] * (SCHEDULER.now < until)):
@@ -87,20 +95,20 @@ class Stream(End):
         super().bind(host, port)
 
     def was_open(self) -> bool:
-        """Return whether its handshake has succeeded."""
+        """Return whether the connection's handshake has ever succeeded."""
         return bool(self._other)
 
     def is_confirmed(self) -> bool:
-        """Return whether it has nothing more to deliver."""
+        """Return whether all sent data has been acknowledged, or the connection is not open."""
         return not self._unconfirmed or self.state != "open"
 
     def on_option(self) -> None:
-        """Begin to keep the connection alive, if that is asked for."""
+        """Start the keep-alive timer if `SO_KEEPALIVE` is set on a connection."""
         if self._token in _STREAMS and self.option("SO_KEEPALIVE"):
             _BUSY[self._token] = self
 
     def begin(self, state: str, peer: int, ip: str, port: int) -> None:
-        """Begin the handshake with a peer."""
+        """Start the handshake with `peer`: send SYN if `state` is "connecting", else SYN-ACK."""
         self.state, self._peer, self.remote, self._place = state, peer, (ip, port), place()
         self._token = SCHEDULER.random.getrandbits(60) + 1
         _STREAMS[self._token] = self
@@ -108,7 +116,7 @@ class Stream(End):
         self._repeat()
 
     def write(self, data: bytes) -> None:
-        """Send data; none: the `fin`."""
+        """Send `data`, or send FIN if `data` is empty."""
         number, self.is_shut, self._place = self._written, not data, place() or self._place
         self._written += len(data) or 1
         if not self._unconfirmed:
@@ -117,7 +125,11 @@ class Stream(End):
         self._send("data" if data else "fin", number, data)
 
     def close(self) -> None:
-        """Say goodbye, or reset a connection that has unread data or must not linger."""
+        """Close the socket, normally by sending FIN.
+
+        The connection is reset instead if it has unread data, or if `SO_LINGER` is on with 0
+        seconds.
+        """
         super().close()
         self._is_closed = True
         while self.queue:
@@ -129,7 +141,10 @@ class Stream(End):
             self.abort(0, tell=self.state == "open")
 
     def abort(self, error: int, tell: bool = True) -> None:
-        """End the connection at once."""
+        """End the connection at once, with the `errno` value `error` (0 for none).
+
+        If `tell` is set, also send a reset to the other side.
+        """
         if _STREAMS.pop(self._token, None):
             _GREETED.pop(self._other, None)
             _BUSY.pop(self._token, None)
@@ -155,7 +170,10 @@ class Stream(End):
         return self._send("fin", self._written - 1) if self.is_shut else None
 
     def flush(self) -> float:
-        """Repeat and confirm what is due; return when to do that again."""
+        """Send the retransmissions, acknowledgements and keep-alive probes that are due.
+
+        Returns the simulated time at which to call this again, or infinity if nothing is pending.
+        """
         now = SCHEDULER.until
         if now > self._retry_at:
             usual = (
@@ -190,7 +208,13 @@ class Stream(End):
         return now
 
     def on_packet(self, kind: str, data: bytes, other: int, number: int, confirmed: int) -> None:
-        """Handle a packet that has its token."""
+        """Handle a packet that is addressed to this connection.
+
+        Args:
+            other: The sender's token, which identifies its end of the connection.
+            number: The sequence number of `data`.
+            confirmed: The acknowledgement number.
+        """
         self._heard_at, self._probes = SCHEDULER.now, 0
         if kind == "reset":
             is_refused = self.state == "connecting"
@@ -247,16 +271,16 @@ def _transmit(peer: int, packet: Packet, where: str) -> None:
 
 
 def receive(peer: int, packet: Packet) -> None:
-    """Handle a packet of TCP from `peer`."""
+    """Pass a TCP packet from `peer` to its connection, start a new one, or reply with a reset."""
     kind, source, port, data, (other, token, number, confirmed) = packet
     stream = _STREAMS.get(token)
     if stream and stream._other in (0, other):
         stream.on_packet(kind, data, other, number, confirmed)
     elif kind == "syn" and other in _GREETED:
-        pass  # its answer is repeated until it is confirmed
+        pass  # This is a duplicate. The SYN-ACK is retransmitted until it is acknowledged.
     elif kind == "syn" and (listener := _listener(peer, port)):
         if len(listener.queue) > listener.backlog and NETWORK.is_faithful:
-            return  # the other end will try again
+            return  # The backlog is full. The other side will try again.
         stream = _GREETED[other] = Stream()
         stream.port, stream._other, stream.options = port, other, {**listener.options}
         stream.begin("greeted", peer, LOOPBACK if peer == NETWORK.me else NETWORK.ips[peer], source)
@@ -265,5 +289,8 @@ def receive(peer: int, packet: Packet) -> None:
 
 
 def flush() -> float:
-    """Do what all connections owe at the end of a tick; return when one has to act again."""
+    """Send the packets that are due on all connections at the end of a tick.
+
+    Returns the earliest simulated time at which a connection has to act again, or infinity.
+    """
     return min([one.flush() for one in [*_BUSY.values()]], default=inf)

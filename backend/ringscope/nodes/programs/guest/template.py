@@ -1,7 +1,7 @@
-"""The process that is forked for each start of a peer, so that Python starts only once.
+"""Run the template process, which is forked for each new peer so that Python starts only once.
 
-It gets the pipe of each new peer over its channel.  When that closes, Ringscope has ended, perhaps
-killed; the template then ends its peers, and removes all files.
+Ringscope sends the pipe of each new peer over a socket, called the channel. The channel closes when
+Ringscope exits or is killed. The template then kills its peers and deletes all their files.
 """
 
 import _socket
@@ -19,22 +19,26 @@ from .guard import GUARD
 from .journal import PIPE, RECORDS, give_up, place, real_exit
 from .loops import COMPILER
 
-#: Modules that do something when they are imported, or that stand for something else in a peer.
+#: Modules that must not be preloaded, because importing them has side effects or a peer replaces
+#: them.
 _NOT_AHEAD = ("antigravity", "this", "ringscope", "__main__", "tkinter", "turtle", "readline")
 
 
 def main(channel_fd: int, root: str, patience: int, roots: list[str], scripts: list[str]) -> None:
-    """Serve the channel.
+    """Install the virtual system, then fork a peer for each pipe received on `channel_fd`.
 
-    root: the folder of all files; patience: the real seconds that a turn may take.
-    roots: the folders with the user's code; scripts: the files whose imports are done ahead.
+    Args:
+        root: The temporary folder for the files of all peers. It is deleted at the end.
+        patience: The maximum real time for one turn, in seconds.
+        roots: The folders with the user's code.
+        scripts: The user's files whose libraries are imported before forking.
     """
     pid = os.getpid()
     channel, alarm, children = _socket.socket(fileno=channel_fd), signal.alarm, set[int]()
     os.set_blocking(channel_fd, True)
     signal.signal(signal.SIGALRM, lambda _, frame: _on_hang(patience, frame))
     system.install()
-    from .peer import Peer  # only now may it import `threading`
+    from .peer import Peer  # This imports `threading`, so it must follow `system.install`.
 
     sys.dont_write_bytecode = True
     GUARD.install()
@@ -45,8 +49,8 @@ def main(channel_fd: int, root: str, patience: int, roots: list[str], scripts: l
     for file in own:
         with suppress(Exception):  # the program will meet that itself
             COMPILER.code_of(file)
-    sys.path[:0] = COMPILER.roots = roots[1:]  # a peer has a copy of the first
-    RECORDS.clear()  # no peer has printed this
+    sys.path[:0] = COMPILER.roots = roots[1:]  # Each peer gets its own copy of `roots[0]`.
+    RECORDS.clear()  # Discard any output of the preloaded libraries.
     gc.disable()
     gc.freeze()
     for number in range(sys.maxsize):
@@ -56,7 +60,7 @@ def main(channel_fd: int, root: str, patience: int, roots: list[str], scripts: l
         if (child := os.fork()) == 0:
             channel.close()
             os.close(0)
-            os.open(os.devnull, os.O_RDWR)  # or all peers would share its flags
+            os.open(os.devnull, os.O_RDWR)  # Reopen stdin, so that peers do not share its flags.
             os.set_blocking(fd, True)
             PIPE.fd, PIPE.home = fd, os.path.join(root, f"{pid}-{number}")
             GUARD.is_on = True
@@ -91,9 +95,9 @@ def _on_hang(patience: int, frame: Any) -> None:
 
 
 def _import_ahead(file: str, roots: list[str], seen: dict[str, None]) -> None:
-    """Import the libraries that a file imports at its top level, also by way of the user's files.
+    """Import the libraries that `file` imports at top level, directly or via user modules.
 
-    The user's own files are only read, and added to `seen`.
+    The user's own modules are only parsed and added to `seen`. They are not executed.
     """
     seen[file] = None
     try:
@@ -101,7 +105,7 @@ def _import_ahead(file: str, roots: list[str], seen: dict[str, None]) -> None:
             statements = ast.parse(source.read()).body
     except (OSError, SyntaxError, ValueError):
         return
-    for one in statements:  # grows
+    for one in statements:  # The list grows during the loop.
         statements += (*one.body, *one.orelse) if isinstance(one, ast.Try | ast.If) else ()
         statements += (x for y in getattr(one, "handlers", ()) for x in y.body)
         if not isinstance(one, ast.Import | ast.ImportFrom):

@@ -1,4 +1,8 @@
-"""Time and threads: one thread runs at a time, by the seed, and only waiting takes time."""
+"""Run a program's threads as greenlets in simulated time.
+
+Only one thread runs at a time, and the run's seed decides which. Computing takes no simulated time.
+The clock advances when threads wait, and by a tiny step for actions such as a thread switch.
+"""
 
 import sys
 from collections.abc import Callable
@@ -10,17 +14,20 @@ from greenlet import getcurrent, greenlet
 
 from .journal import RULES, observe, place
 
-#: Seconds that a switch of threads takes, and a look at the clock.
+#: The simulated seconds that a thread switch takes, and that reading the clock takes.
 SWITCH, GLANCE = 1e-5, 1e-6
-#: Seconds after which waiting for a lock, or for a first packet, is worth a remark.
+#: The seconds after which a note reports a long wait, such as for a lock or for a first packet.
 LONG = 10
 
 
 class Task(greenlet):
-    """A thread, which waits until `ready()` or `deadline`.
+    """A virtual thread. It may run again when `ready()` is true or the time reaches `deadline`.
 
-    title: the function that it runs; started_at: the line that has started it.
-    loops: by line, the rounds since it last waited.
+    Attributes:
+        title: The name of the function that the thread runs.
+        started_at: The `file:line` that started the thread.
+        loops: For each `while` loop by location, its iterations since the last wait and a snapshot
+            of its variables. This is used to detect polling.
     """
 
     ready: Callable[[], object] | None = None
@@ -35,10 +42,15 @@ class Task(greenlet):
 
 
 class Scheduler:
-    """Runs the `tasks` from `now` to `until`, the end of the tick, in seconds of the run.
+    """Runs the virtual threads of one peer. All times are simulated seconds since the run began.
 
-    skew: by which the wall clock is wrong; news: counts what may end a loop that polls.
-    ran: the titles of the tasks of this step; on_error: gets what ends a thread, and its title.
+    Attributes:
+        until: The end of the current tick.
+        skew: The offset of the peer's wall clock.
+        news: Counts the events that may end a polling loop, such as the arrival of a packet.
+        ran: The titles of the threads that have run in the current step.
+        hub: The greenlet in which the scheduler itself runs.
+        on_error: Called with a thread's uncaught exception and the thread's title.
     """
 
     on_error: Callable[[BaseException, str], None]
@@ -50,18 +62,18 @@ class Scheduler:
         self.random, self.hub, self.news = Random(0), getcurrent(), 0
 
     def clock(self) -> float:
-        """Return the time, which no two calls share."""
+        """Advance the simulated time slightly and return it, so that no two readings are equal."""
         self.now += GLANCE
         return self.now
 
     def busy_clock(self) -> float:
-        """Return the time that was not spent waiting, but polling or looking at this clock."""
+        """Return the simulated processor time, which grows only by polling and by reading it."""
         self._busy += GLANCE
         self.now += GLANCE
         return self._busy
 
     def spawn(self, function: Callable[[], object], thread: object, title: str) -> Task:
-        """Start a thread."""
+        """Create a virtual thread that will run `function`. `thread` is its `threading.Thread`."""
 
         def run() -> None:
             try:
@@ -79,7 +91,11 @@ class Scheduler:
         return task
 
     def wait(self, ready: Callable[[], object] | None = None, timeout: float | None = None) -> bool:
-        """Return True as soon as `ready()`, or False after `timeout` seconds."""
+        """Block the current thread until `ready()` is true. Return False on a timeout.
+
+        Without `ready`, this is a sleep. `timeout` is in simulated seconds, and None means no
+        limit.
+        """
         if ready and ready():
             return True
         task: Any = getcurrent()
@@ -96,7 +112,7 @@ class Scheduler:
         return bool(ready and ready())
 
     def doze(self) -> None:
-        """Wait until a packet has arrived, another thread has run, or the tick is over."""
+        """Suspend a polling thread until a packet arrives, a thread has run, or the tick ends."""
         news, since = self.news, self.now
         self._suspend(getcurrent(), lambda: self.news > news, max(self.now, self.until + GLANCE))
         self._busy += self.now - since
@@ -106,7 +122,10 @@ class Scheduler:
         self.hub.switch()
 
     def run(self, until: float, once: bool = False) -> float:
-        """Run all threads up to that time, or only one `once`; return when one has to run again."""
+        """Run threads until the simulated time `until`. With `once`, stop after one thread has run.
+
+        Returns the time at which a thread may need to run next, or infinity if none has a deadline.
+        """
         while (now := self.now) < until:
             due = [one for one in self.tasks if one.deadline <= now or (one.ready and one.ready())]
             if due:
@@ -127,23 +146,24 @@ wait = SCHEDULER.wait
 
 
 def note_progress() -> None:
-    """Let no loop of this thread count as one that polls."""
+    """Record that the current thread did useful work, so that its loops do not count as polling."""
     getattr(getcurrent(), "loops", {}).clear()
 
 
 class Lock:
-    """The primitive lock.  All else in `threading` and `queue` is Python's own, built on it."""
+    """The virtual `threading.Lock`, on which Python's own `Condition` and `Queue` are built."""
 
     _holder: Any = None
     _taken_at = ""
 
     def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
-        """Take it; return False if that is not possible in time."""
+        """Acquire the lock. Return False on a timeout, or if it is held and `blocking` is False."""
         if timeout != -1 and not (blocking and timeout >= 0) and RULES.is_faithful:
             raise ValueError("a timeout must be positive, and the call blocking")
         if self._holder is not None:
             limit = 0 if not blocking else None if timeout < 0 else timeout
-            # A condition waits on a lock of its own, for as long as it likes.
+            # Report a long wait, except in `Condition.wait`, where waiting for a long time is
+            # normal.
             if limit is None and sys._getframe(1).f_code.co_qualname != "Condition.wait":
                 wait(self._is_free, LONG) or self._remark()
             if not wait(self._is_free, limit):
@@ -152,13 +172,13 @@ class Lock:
         return True
 
     def release(self, *_: object) -> None:
-        """Give it up; any thread may."""
+        """Release the lock. Any thread may do this, not only the one that acquired it."""
         if self._holder is None:
             raise RuntimeError("release unlocked lock")
         self._holder = None
 
     def locked(self) -> bool:
-        """Return whether it is held."""
+        """Return whether the lock is held."""
         return self._holder is not None
 
     def _is_free(self) -> bool:
