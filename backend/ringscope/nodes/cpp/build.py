@@ -66,8 +66,9 @@ def build(name: str, sources: NodeSources, home: Path | None = None) -> Built:
     compiler = find_compiler()
     try:
         with suppress(OSError):
-            return _Build(compiler, sources, cache.cache_root(), home is None, home).result()
-        return _Build(compiler, sources, spare_root(), False, home).result()
+            root = cache.cache_root()
+            return _Build(compiler, sources, root, precompiles=home is None, home=home).result()
+        return _Build(compiler, sources, spare_root(), precompiles=False, home=home).result()
     except CompilerError as error:
         raise build_error(name, str(error), sources) from None
     except OSError as error:
@@ -92,7 +93,7 @@ class _Build:
         home: Path | None,
     ) -> None:
         self._compiler, self._sources, self._precompiles = compiler, sources, precompiles
-        self._ours = {one.name: one.read_text("utf-8") for one in sorted(DRIVER.glob("*.[ch]*"))}
+        self._ours = {file.name: file.read_text("utf-8") for file in sorted(DRIVER.glob("*.[ch]*"))}
         self._entry = partial(cache.entry, compiler, compiler.flags, root=root)
         self._home, self._debugging = home, list[str]()
         self._headers: dict[Path, Job] = {}
@@ -135,20 +136,20 @@ class _Build:
         if self._home:
             self._debugging = [*variable_flags(self._compiler)]
             self._debugging += (
-                f"-fdebug-prefix-map={one}={self._home}" for one in {folder, folder.resolve()}
+                f"-fdebug-prefix-map={path}={self._home}" for path in {folder, folder.resolve()}
             )
         objects = [
             self._unit(unit, [unit], flags[unit])
             for unit in sorted(flags, key=lambda unit: -len(texts[unit]))
         ]
         store = join(dirname(self._sources.main), "MP2Node.cpp")
-        headers = [one for one in texts if basename(one) in ("MP1Node.h", "MP2Node.h")]
-        usual = flags.get(store) or next(iter(flags.values()), [])
+        headers = [path for path in texts if basename(path) in ("MP1Node.h", "MP2Node.h")]
+        default_flags = flags.get(store) or next(iter(flags.values()), [])
         more = "-fno-access-control", f"-DRINGSCOPE_STORE={store in texts:d}"
         has_mp1 = f"-DRINGSCOPE_MP1={self._sources.main != store:d}"
-        objects.append(self._unit(DRIVER / "glue.cpp", headers, usual, *more, has_mp1))
+        objects.append(self._unit(DRIVER / "glue.cpp", headers, default_flags, *more, has_mp1))
         driver = Job(
-            self._entry([self._ours[one] for one in _OF_DRIVER], bool(self._home)) / "driver.o",
+            self._entry([self._ours[name] for name in _OF_DRIVER], bool(self._home)) / "driver.o",
             [*command, *_FOR_LINES, *self._debugging, *self._compiler.flags, "-O1", "-std=c++11",
              "-c", DRIVER / "driver.cpp"],
         )  # fmt: skip
@@ -162,8 +163,11 @@ class _Build:
                 header.made.unlink(missing_ok=True)
             run_jobs([*self._headers.values()], folder)
             printed = run_jobs(objects, folder)
-        made, fixed = (one.made for one in (driver, *objects)), TOOLCHAIN.link_flags
-        run_jobs([Job(linked := folder / "linked", [*command, *made, "-pthread", *fixed])], folder)
+        object_files, fixed = (job.made for job in (driver, *objects)), TOOLCHAIN.link_flags
+        run_jobs(
+            [Job(linked := folder / "linked", [*command, *object_files, "-pthread", *fixed])],
+            folder,
+        )
         # Extract the debug information, because the cache may delete the object files later.
         if TOOLCHAIN.has_dwarf_file:
             run_jobs([Job(program.with_suffix(".dwarf"), ["dsymutil", "--flat", linked])], folder)
@@ -179,16 +183,17 @@ class _Build:
         texts, tolerance = self._sources.modules, self._compiler.flags
         command = [*self._compiler.command, *_FOR_LINES, *flags]
         prelude = self._prelude(command)
-        read = {
-            one: texts[one] for root in roots for one in included(root, texts, texts.__getitem__)
+        inputs = {
+            path: texts[path] for root in roots for path in included(root, texts, texts.__getitem__)
         }
-        read |= {} if unit in texts else {one: self._ours[one] for one in _OF_GLUE}
+        inputs |= {} if unit in texts else {name: self._ours[name] for name in _OF_GLUE}
         made = (
-            self._entry(prelude, basename(unit), more, sorted(read.items()), self._home) / "unit.o"
+            self._entry(prelude, basename(unit), more, sorted(inputs.items()), self._home)
+            / "unit.o"
         )
-        places = include_flags(self._sources)
+        includes = include_flags(self._sources)
         command += self._debugging
-        return Job(made, [*command, *more, *places, "-include", prelude, *tolerance, "-c", unit])
+        return Job(made, [*command, *more, *includes, "-include", prelude, *tolerance, "-c", unit])
 
     def _prelude(self, command: Sequence[str]) -> Path:
         """Write `prelude.h`, which is included before each source file, and return its path.
@@ -220,4 +225,4 @@ def variable_flags(compiler: Compiler) -> list[str]:
 def include_flags(sources: NodeSources) -> list[str]:
     """Return an `-I` flag for each folder of the solution, starting with that of the main file."""
     folders = dirname(sources.main), *sorted(map(dirname, sources.modules))
-    return [f"-I{one or '.'}" for one in dict.fromkeys(folders)]
+    return [f"-I{folder or '.'}" for folder in dict.fromkeys(folders)]

@@ -90,7 +90,7 @@ def trim(room: int = MAX_CACHE) -> None:
 @cache
 def _installation() -> list[int]:
     """Return a value that changes whenever any Python file of Ringscope is modified."""
-    return sorted(one.stat().st_mtime_ns for one in Path(__file__).parents[2].rglob("*.py"))
+    return sorted(file.stat().st_mtime_ns for file in Path(__file__).parents[2].rglob("*.py"))
 
 
 def _seal_of(path: Path) -> Path:

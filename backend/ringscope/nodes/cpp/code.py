@@ -77,15 +77,19 @@ class CppCode(NodeCode):
         if has_store:
             self.positions = Positions(self._asked.of_peer, self._asked.of_key)
         declared = {name.lower(): names for name, names in enums(texts.values()).items()}
-        of_mp1 = declared.get("msgtypes") or declared.get("msgtype", {})
-        named = of_mp1, declared.get("messagetype", {})
+        mp1_enum = declared.get("msgtypes") or declared.get("msgtype", {})
+        message_enums = mp1_enum, declared.get("messagetype", {})
         code = "".join(map(without_comments, texts.values()))
         self.logs_members = {*_LOGS_MEMBER.findall(code)} == {"Add", "Remove"}
         uses = Counter(re.findall(r"\w+", code))
         del uses["DUMMYLASTMSGTYPE"]  # This name only marks the end of the template's enum.
-        self.names = [{n: name for n, name in one.items() if uses[name] > 1} for one in named]
-        gossip, of_store = ([*one.values(), UNNAMED[n]] for n, one in enumerate(self.names))
-        self._kinds = gossip, of_store if has_store else []
+        self.names = [
+            {n: name for n, name in enum.items() if uses[name] > 1} for enum in message_enums
+        ]
+        gossip_kinds, store_kinds = (
+            [*enum.values(), UNNAMED[n]] for n, enum in enumerate(self.names)
+        )
+        self._kinds = gossip_kinds, store_kinds if has_store else []
 
     def __reduce__(self) -> tuple[Any, ...]:
         return from_sources, (self.name, self._sources)
@@ -135,8 +139,8 @@ class CppCode(NodeCode):
         """Return the layouts of the C++ structs that may be messages on the network `channel`."""
         if channel not in self._layouts:
             flags, kinds = self.built().flags, self.names[channel].values()
-            units = (one for one in flags if basename(one) == f"{UNNAMED[channel]}Node.cpp")
-            found = (message_layouts(self._sources, one, flags[one], kinds) for one in units)
+            units = (unit for unit in flags if basename(unit) == f"{UNNAMED[channel]}Node.cpp")
+            found = (message_layouts(self._sources, unit, flags[unit], kinds) for unit in units)
             self._layouts[channel] = next(found, [])
         return self._layouts[channel]
 

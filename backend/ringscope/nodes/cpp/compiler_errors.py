@@ -78,11 +78,13 @@ def errors_in(printed: str, sources: NodeSources) -> list[Diagnostic]:
 
 def build_error(name: str, printed: str, sources: NodeSources) -> BuildError:
     """Return a `BuildError` that explains the compiler or linker output `printed`."""
-    own, of_glue = _apart_from_glue(printed)
-    errors = errors_in(own, sources) or _other_log(of_glue, sources)
-    if not errors and (first := _ERROR.search(own) or _ERROR.search(of_glue)):
-        is_own = _ERROR.search(own)
-        return BuildError(f"{name}: {_quote(first[3])}" if is_own else _rewritten(name, first[3]))
+    student_output, glue_output = _apart_from_glue(printed)
+    errors = errors_in(student_output, sources) or _other_log(glue_output, sources)
+    if not errors and (first := _ERROR.search(student_output) or _ERROR.search(glue_output)):
+        is_student_error = _ERROR.search(student_output)
+        return BuildError(
+            f"{name}: {_quote(first[3])}" if is_student_error else _rewritten(name, first[3])
+        )
     if not errors:
         where, text = _explain_linker(name, printed, sources)
         if where is None:
@@ -94,12 +96,12 @@ def build_error(name: str, printed: str, sources: NodeSources) -> BuildError:
     return error
 
 
-def _other_log(of_glue: str, sources: NodeSources) -> list[Diagnostic]:
+def _other_log(glue_output: str, sources: NodeSources) -> list[Diagnostic]:
     """Return an error if the student's `Log` class does not match the current MP2 template.
 
     This happens if it comes from MP1, or from an early version of MP2.
     """
-    if (found := _OTHER_LOG.search(of_glue)) is None:
+    if (found := _OTHER_LOG.search(glue_output)) is None:
         return []
     function = found[1] or found[2]
     declared = _mention(f"Log::{function}", sources, r"void\s+{}\b")
@@ -167,7 +169,9 @@ def _mention(symbol: str, sources: NodeSources, use: str = r"(?<!\w){}\s*[(;=]")
     Files named after the symbol's class are searched first, and headers before other files.
     """
     owner, _, word = symbol.rpartition("::")
-    for path in sorted(sources.modules, key=lambda one: (owner not in one, ".h" not in one, one)):
+    for path in sorted(
+        sources.modules, key=lambda file: (owner not in file, ".h" not in file, file)
+    ):
         text = sources.modules[path]
         if found := re.search(use.format(re.escape(word)), text):
             return _Place(path, text.count("\n", 0, found.start()) + 1)

@@ -69,21 +69,25 @@ def suspects(warnings: Sequence[Diagnostic], texts: Mapping[str, str]) -> list[D
     such functions, whose results are ignored.
     """
     return [
-        one._replace(text="This line ends a function without `return`, and its result is used.")
-        if one.kind == "return-type"
-        else one
-        for one in sorted(warnings)
-        if one.kind != "return-type" or is_used(texts, one)
+        warning._replace(text="This line ends a function without `return`, and its result is used.")
+        if warning.kind == "return-type"
+        else warning
+        for warning in sorted(warnings)
+        if warning.kind != "return-type" or is_used(texts, warning)
     ]
 
 
-def _found(printed: str, paths: Iterable[str], known: Mapping[str, str]) -> list[Diagnostic]:
-    own = {basename(one): one for one in paths}
-    own = {name: one for name, one in own.items() if not FRAMEWORK.fullmatch(name.split(".")[0])}
+def _found(printed: str, paths: Iterable[str], messages: Mapping[str, str]) -> list[Diagnostic]:
+    student_files = {basename(path): path for path in paths}
+    student_files = {
+        name: path
+        for name, path in student_files.items()
+        if not FRAMEWORK.fullmatch(name.split(".")[0])
+    }
     found = {
-        Diagnostic(own[basename(file)], int(line), kind, f"This line {known[kind]}.")
+        Diagnostic(student_files[basename(file)], int(line), kind, f"This line {messages[kind]}.")
         for file, line, words, kind in _WARNING.findall(printed)
-        if kind in known and basename(file) in own
+        if kind in messages and basename(file) in student_files
         # This warning also covers `a || b && c`, which is not of interest.
         if kind != "parentheses" or "assignment" in words
     }

@@ -104,7 +104,7 @@ def _launch(folder: Path, breakpoints: Mapping[str, list[str]]) -> str:
     configurations = [
         {"name": "Ringscope (gdb)", "type": "cppdbg", **both, "MIMode": "gdb",
          "unknownBreakpointHandling": "stop",  # Otherwise it looks like an exception.
-         "setupCommands": [{"text": one} for one in setup]},
+         "setupCommands": [{"text": command} for command in setup]},
         {"name": "Ringscope (lldb)", "type": "lldb", **both, "preRunCommands": breakpoints["lldb"]},
     ]  # fmt: skip
     return json.dumps({"version": "0.2.0", "configurations": configurations}, indent=2) + "\n"

@@ -43,25 +43,25 @@ def read_solution(path: Path, looked_at: set[Path], more: Sequence[str] = ()) ->
     except (IntakeError, OSError) as error:
         raise ScenarioError(f"{path}: {getattr(error, 'strerror', None) or error}") from None
     main, texts = _main_file(path, files), dict[str, str]()
-    home, room = dirname(main), MAX_BYTES
+    home, bytes_left = dirname(main), MAX_BYTES
 
     def read(name: str) -> str:
-        nonlocal room
+        nonlocal bytes_left
         if name not in texts:
             looked_at.update((path / name, (path / name).parent) if path.is_dir() else ())
-            if (room := room - files[name].size) < 0:
+            if (bytes_left := bytes_left - files[name].size) < 0:
                 raise ScenarioError(f"{path}: its sources have more than {MAX_BYTES:,} bytes")
             texts[name] = _text(files[name], path / name)
         return texts[name]
 
-    places = (join(folder, name) for folder in upwards(home) for name in BUILD_FILES)
-    recipes = [name for name in places if name in files][:1]
+    candidates = (join(folder, name) for folder in upwards(home) for name in BUILD_FILES)
+    recipes = [name for name in candidates if name in files][:1]
     for part in _MAKE_INCLUDE.findall("".join(map(read, recipes))):
         recipes += filter(files.__contains__, [normpath(join(dirname(recipes[0]), part))])
     recipe = without_remarks("".join(map(read, recipes)))
     if join(home, CPP_STORE) in files and is_for_mp1(recipe):
         driver = (join(home, f"Application{ending}") for ending in (".h", ".cpp"))
-        texts_of_driver = (without_comments(read(one)) for one in driver if one in files)
+        texts_of_driver = (without_comments(read(file)) for file in driver if file in files)
         if main.endswith(CPP_STORE) or any("MP2Node" in text for text in texts_of_driver):
             recipe = ""  # MP2 was copied over MP1. With MP1's Makefile, it would be graded as MP1.
     units = [
@@ -71,12 +71,12 @@ def read_solution(path: Path, looked_at: set[Path], more: Sequence[str] = ()) ->
         if not _MAIN.search(without_comments(read(name)))
     ]
     units += filter(files.__contains__, (join(home, name) for name in more))
-    needed = {one for unit in (main, *units) for one in included(unit, files, read)}
-    if all(basename(one).startswith(_NODES) for one in needed):
-        _check_includes(path, {one: texts[one] for one in sorted(needed)})
+    needed = {file for unit in (main, *units) for file in included(unit, files, read)}
+    if all(basename(file).startswith(_NODES) for file in needed):
+        _check_includes(path, {file: texts[file] for file in sorted(needed)})
     top = dirname(recipes[0]) if recipes else home
     needed.update(recipes)
-    top = next(one for one in upwards(top) if all(one in upwards(name) for name in needed))
+    top = next(folder for folder in upwards(top) if all(folder in upwards(name) for name in needed))
     # Strip the common folder, so that a zip file of the solution has the same digest.
     start = len(top) + bool(top)
     return NodeSources(main[start:], {name[start:]: texts[name] for name in needed})
@@ -88,13 +88,13 @@ def _check_includes(path: Path, texts: Mapping[str, str]) -> None:
         # The solution has its own framework. An unused include may remain in a comment or behind
         # `#if`.
         return
-    there = [*map(basename, texts)]
-    missing = {*map(basename, _INCLUDE.findall("\n".join(texts.values())))} - {*there}
-    own = sorted(one for one in missing if one.startswith(_NODES))
-    if own or any(FRAMEWORK.fullmatch(splitext(one)[0]) for one in missing):
-        lacking = join_words([*own, "the course's framework"])
+    names = [*map(basename, texts)]
+    missing = {*map(basename, _INCLUDE.findall("\n".join(texts.values())))} - {*names}
+    missing_nodes = sorted(name for name in missing if name.startswith(_NODES))
+    if missing_nodes or any(FRAMEWORK.fullmatch(splitext(name)[0]) for name in missing):
+        lacking = join_words([*missing_nodes, "the course's framework"])
         raise ScenarioError(
-            f"{path}: has only {join_words(there)}; add {lacking}, or name the assignment's whole "
+            f"{path}: has only {join_words(names)}; add {lacking}, or name the assignment's whole "
             "folder"
         )
 
@@ -105,9 +105,11 @@ def included(unit: str, files: Mapping[str, object], read: Callable[[str], str])
     while waiting:
         yield (name := waiting.pop())
         for header in _INCLUDE.findall(read(name)):
-            beside = [normpath(join(dirname(one), header)) for one in (name, unit)]
-            elsewhere = (one for one in files if "." in header and f"/{one}".endswith(f"/{header}"))
-            path = next((one for one in beside if one in files), None) or next(elsewhere, None)
+            beside = [normpath(join(dirname(includer), header)) for includer in (name, unit)]
+            elsewhere = (
+                file for file in files if "." in header and f"/{file}".endswith(f"/{header}")
+            )
+            path = next((file for file in beside if file in files), None) or next(elsewhere, None)
             if path and path not in found:
                 found.add(path)
                 waiting.append(path)
@@ -116,7 +118,7 @@ def included(unit: str, files: Mapping[str, object], read: Callable[[str], str])
 def units_of(sources: NodeSources) -> list[str]:
     """Return the source files to compile, leaving out any that another file includes."""
     texts = sources.modules
-    inner = {basename(one) for text in texts.values() for one in _INCLUDE.findall(text)}
+    inner = {basename(header) for text in texts.values() for header in _INCLUDE.findall(text)}
     return sorted(name for name in texts if name.endswith(_UNITS) and basename(name) not in inner)
 
 

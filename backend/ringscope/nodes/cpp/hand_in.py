@@ -92,16 +92,16 @@ def lost_parts(sources: NodeSources) -> Iterator[Diagnostic]:
     if not _has_framework(texts):
         return
     submitted = {path: texts[path] for path in sorted(texts) if basename(path) in SUBMITTED_FILES}
-    needed = {one for path in submitted for one in included(path, texts, texts.__getitem__)}
+    needed = {file for path in submitted for file in included(path, texts, texts.__getitem__)}
     for path in sorted(needed.union(units_of(sources)) - {*submitted}):
         if not is_of_course(path):
             text = f"This file is not handed in: {_SUBMITS}. Move its code into them."
             yield Diagnostic(path, 1, "hand-in", text)
     code = {path: without_comments(text) for path, text in submitted.items()}
-    own = {name for text in code.values() for name in _declared(text)}
-    for header in sorted(one for one in needed if is_of_course(one)):
+    submitted_names = {name for text in code.values() for name in _declared(text)}
+    for header in sorted(path for path in needed if is_of_course(path)):
         for name, use in _declared(without_comments(texts[header])).items():
-            if name in _NAMES or name in own:
+            if name in _NAMES or name in submitted_names:
                 continue
             for path, text in code.items():
                 if found := re.search(use, text):
@@ -119,7 +119,7 @@ def lost_changes(sources: NodeSources) -> Iterator[Diagnostic]:
     The course uses its own framework files, so these changes are lost when handing in.
     """
     texts = sources.modules
-    compared = (one for one in sorted(texts) if basename(one) in _COMPARED)
+    compared = (path for path in sorted(texts) if basename(path) in _COMPARED)
     for path in compared if _has_framework(texts) else ():
         for name, line, code in methods(texts[path]):
             if _checksum(code) not in _CHECKSUMS:
@@ -136,7 +136,7 @@ def changes_of_the_run(sources: NodeSources) -> Iterator[tuple[str, int, str]]:
     Only the files that control a run are checked: `Application`, `EmulNet`, `Log` and `Params`.
     """
     texts = sources.modules
-    compared = (one for one in sorted(texts) if splitext(basename(one))[0] in _OF_THE_RUN)
+    compared = (path for path in sorted(texts) if splitext(basename(path))[0] in _OF_THE_RUN)
     for path in compared if _has_framework(texts) else ():
         for name, line, code in (*_macros(texts[path]), *methods(texts[path])):
             if _checksum(code) not in _CHECKSUMS_OF_THE_RUN:
@@ -158,7 +158,7 @@ def with_course_includes(sources: NodeSources) -> NodeSources:
     if changed.items() <= texts.items():
         return sources
     # An added header may have replaced an original one, such as <cstring> for <string.h>.
-    usual = "".join(f"#include <{one}>\n" for one in sorted(_HEADERS))
+    usual = "".join(f"#include <{header}>\n" for header in sorted(_HEADERS))
     for path in changed:
         if basename(path) == _LIST_OF_HEADERS:
             changed[path] = f"{usual}#line 1\n{changed[path]}"
@@ -188,6 +188,6 @@ def is_of_course(path: str) -> bool:
 
 def _declared(code: str) -> dict[str, str]:
     """Map each name that `code` seems to declare to a regular expression that matches its uses."""
-    constants = (name for one in enums([code]).values() for name in one.values())
+    constants = (name for enum in enums([code]).values() for name in enum.values())
     members = {name: rf"(\.|->|::)\s*{name}\b" for name in _MEMBER.findall(code)}
     return members | {name: rf"\b{name}\b" for name in (*_GLOBAL.findall(code), *constants)}

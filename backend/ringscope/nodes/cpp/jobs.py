@@ -34,8 +34,8 @@ def run_jobs(jobs: Sequence[Job], folder: Path) -> str:
         CompilerError: If any command fails (after all have run), or if a command times out.
         OSError: At once, if the machine is at fault, for example because the disk is full.
     """
-    said = {job.made: note_on(job.made) for job in jobs}
-    waiting = deque({job.made: job for job in jobs if said[job.made] is None}.values())
+    outputs = {job.made: note_on(job.made) for job in jobs}
+    waiting = deque({job.made: job for job in jobs if outputs[job.made] is None}.values())
     running: deque[tuple[Job, Path, subprocess.Popen[bytes]]] = deque()
     errors = ""
     try:
@@ -49,7 +49,7 @@ def run_jobs(jobs: Sequence[Job], folder: Path) -> str:
                 )  # fmt: skip
                 running.append((job, draft, process))
             job, draft, process = running[0]
-            printed = said[job.made] = _output_of(process)
+            printed = outputs[job.made] = _output_of(process)
             if not process.returncode:
                 draft.touch()  # A syntax check writes no output file.
                 keep(draft, job.made, printed)
@@ -67,7 +67,7 @@ def run_jobs(jobs: Sequence[Job], folder: Path) -> str:
             draft.unlink(missing_ok=True)
     if errors:
         raise CompilerError(errors)
-    return "".join(filter(None, said.values()))
+    return "".join(filter(None, outputs.values()))
 
 
 def _output_of(process: "subprocess.Popen[bytes]") -> str:

@@ -78,8 +78,10 @@ def message_layouts(
     the file is compiled again with full debug information. Returns an empty list if that fails.
     """
     compiler, texts = find_compiler(), sources.modules
-    read = sorted((one, texts[one]) for one in included(unit, texts, texts.__getitem__))
-    if known := cache.recall(*(inputs := ("layouts", compiler, flags, read, sorted(kinds)))):
+    source_files = sorted((path, texts[path]) for path in included(unit, texts, texts.__getitem__))
+    if known := cache.recall(
+        *(inputs := ("layouts", compiler, flags, source_files, sorted(kinds)))
+    ):
         return _decode_layouts(known)
     words = [*flags, *variable_flags(compiler), "-fno-eliminate-unused-debug-types"]
     words += [*include_flags(sources), "-include", str(DRIVER / "prelude.h"), *compiler.flags]
@@ -95,10 +97,16 @@ def message_layouts(
 def _layouts_in(compiled: Path, kinds: Collection[str]) -> list[Layout]:
     """Return the structs in an object file that start with an enum containing all `kinds`."""
     entries = _entries(compiled)
-    names = {one.number("type"): one.name for one in entries.values() if one.tag == "typedef"}
-    records = (at for at, one in entries.items() if one.tag in _RECORDS and one.is_global)
+    names = {
+        entry.number("type"): entry.name for entry in entries.values() if entry.tag == "typedef"
+    }
+    records = (at for at, entry in entries.items() if entry.tag in _RECORDS and entry.is_global)
     found = [_layout(entries, at, names.get(at, "")) for at in records]
-    return [one for one in found if kinds and {*kinds} <= {*_first(one).constants.values()}]
+    return [
+        struct_type
+        for struct_type in found
+        if kinds and {*kinds} <= {*_first(struct_type).constants.values()}
+    ]
 
 
 def read_message(payload: bytes, layouts: Collection[Layout], sender: str) -> dict[str, str]:
@@ -107,11 +115,15 @@ def read_message(payload: bytes, layouts: Collection[Layout], sender: str) -> di
     `sender` is the source code that sent the message. If several layouts have the right size, the
     struct that this code mentions is used.
     """
-    fitting = [one for one in layouts if one.size == len(payload)]
+    fitting = [struct_type for struct_type in layouts if struct_type.size == len(payload)]
     if len(fitting) > 1:
-        fitting = [one for one in fitting if re.search(rf"\b{re.escape(one.name)}\b", sender)]
+        fitting = [
+            struct_type
+            for struct_type in fitting
+            if re.search(rf"\b{re.escape(struct_type.name)}\b", sender)
+        ]
     if len(fitting) != 1:
-        header = min(layouts, key=lambda one: one.size, default=Layout("unknown"))
+        header = min(layouts, key=lambda struct_type: struct_type.size, default=Layout("unknown"))
         is_shared = header.name == "MessageHdr" or len(layouts) == 1
         fitting = [header if is_shared and header.size <= len(payload) else Layout("unknown")]
     [layout] = fitting
@@ -167,7 +179,7 @@ def _layout(entries: dict[int, _Entry], at: int | None, name: str = "") -> Layou
         case "pointer_type" | "reference_type":
             return Layout("pointer", name, 8)
         case "enumeration_type":
-            constants = {one.number("const_value") or 0: one.name for one in entry.children}
+            constants = {child.number("const_value") or 0: child.name for child in entry.children}
             return Layout("enum", name, size, constants=constants)
         case "array_type":
             element = _layout(entries, inner)
@@ -185,15 +197,15 @@ def _length(dimension: _Entry) -> int:
 
 
 def _members(entries: dict[int, _Entry], record: _Entry) -> Iterator[tuple[str, int, Layout]]:
-    for one in record.children:
-        offset = one.number("data_member_location")
-        if offset is None or "bit_size" in one.values:
+    for child in record.children:
+        offset = child.number("data_member_location")
+        if offset is None or "bit_size" in child.values:
             continue
-        part = _layout(entries, one.number("type"))
-        if one.tag == "inheritance":
+        part = _layout(entries, child.number("type"))
+        if child.tag == "inheritance":
             yield from ((name, offset + at, inner) for name, at, inner in part.parts)
-        elif one.tag == "member":
-            yield one.name or "union", offset, part
+        elif child.tag == "member":
+            yield child.name or "union", offset, part
 
 
 def _entries(compiled: Path) -> dict[int, _Entry]:
@@ -203,7 +215,7 @@ def _entries(compiled: Path) -> dict[int, _Entry]:
     for line in _dump(compiled).splitlines():
         if found := _ENTRY.match(line):
             del parents[int(found[1]) if found[1] else len(found[5]) // 2 :]
-            is_global = all(one.name != "std" for one in parents)
+            is_global = all(parent.name != "std" for parent in parents)
             entry = entries[int(found[2] or found[4], 16)] = _Entry(found[3] or found[6], is_global)
             if parents:
                 parents[-1].children.append(entry)

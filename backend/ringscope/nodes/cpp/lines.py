@@ -51,13 +51,14 @@ class Lines:
         """
         addresses = array("I", stack)
         self._look_up(addresses)
-        return [place for one in addresses if (place := self._known[one])]
+        return [place for address in addresses if (place := self._known[address])]
 
     def origin(self, stack: bytes) -> str:
         """Format a stack like `updateRing → stabilize, MP2Node.cpp:41`, or "" if unknown."""
         if not (places := self.of(stack)):
             return ""
-        return f"{' → '.join(dict.fromkeys(one.function for one in reversed(places)))}, {places[0]}"
+        functions = dict.fromkeys(caller.function for caller in reversed(places))
+        return f"{' → '.join(functions)}, {places[0]}"
 
     def own(self, file: str, line: int) -> Place | None:
         """Return a `Place` for `file` and `line`, or None if it is not the student's code."""
@@ -100,12 +101,14 @@ class Lines:
         return found or (stacks[0][0] if stacks else None)
 
     def _look_up(self, addresses: Iterable[int]) -> None:
-        if not (new := [*dict.fromkeys(one for one in addresses if one not in self._known)]):
+        if not (
+            new := [*dict.fromkeys(address for address in addresses if address not in self._known)]
+        ):
             return
         found = dict[int, Place | None].fromkeys(new)
         with suppress(OSError):
             # A return address points after its call, so it may belong to the next line.
-            answers = _symbols(self._program(), [one - 1 for one in new])
+            answers = _symbols(self._program(), [address - 1 for address in new])
             for address, (function, where) in zip(new, answers, strict=False):
                 file, _, line = where.partition(" (")[0].rpartition(":")
                 if line.isdecimal() and (place := self.own(file, int(line))):
@@ -120,7 +123,7 @@ class Lines:
 def _symbols(program: Path, addresses: Sequence[int]) -> Iterator[tuple[str, str]]:
     """Yield the function name and `file:line` of each address, using `addr2line` or `atos`."""
     if TOOLCHAIN.has_dwarf_file:
-        words = [hex(_MAC_BASE + one) for one in addresses]
+        words = [hex(_MAC_BASE + address) for address in addresses]
         for line in _output("atos", "-o", program.with_suffix(".dwarf"), *words):
             yield (found[1], found[2]) if (found := _MAC_LINE.fullmatch(line)) else ("", "")
     else:

@@ -48,10 +48,10 @@ def make_flags(
     commands = _dry_run(folder / dirname(recipe), basename(recipe))
 
     def compiling(unit: str) -> list[str]:
-        return next((one for one in commands if basename(unit) in map(basename, one)), [])
+        return next((words for words in commands if basename(unit) in map(basename, words)), [])
 
-    usual = compiling(sources.main) or _assigned(sources.modules[recipe])
-    return {unit: _flags(compiling(unit) or usual, standard) for unit in units}
+    default_command = compiling(sources.main) or _assigned(sources.modules[recipe])
+    return {unit: _flags(compiling(unit) or default_command, standard) for unit in units}
 
 
 def forces_headers(sources: NodeSources) -> bool:
@@ -80,7 +80,7 @@ def _assigned(recipe: str) -> list[str]:
     """Return the words in a Makefile's variable assignments, or in a CMake file's settings."""
     text = re.sub(r"CMAKE_CXX_STANDARD\s+", "-std=gnu++", without_remarks(recipe))
     values = _ASSIGNMENT.findall(text.replace("\\\n", " "))
-    return [word for one in values for word in re.split(r'[\s")]+', one)]
+    return [word for value in values for word in re.split(r'[\s")]+', value)]
 
 
 def _words(command: str) -> list[str]:

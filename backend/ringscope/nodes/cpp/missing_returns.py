@@ -23,11 +23,11 @@ def missing_returns(
 
     Such a method should return an object, and is called by a function in `stack`.
     """
-    callers = "".join(_method_at(texts.get(one.file, ""), one.line)[2] for one in stack)
+    callers = "".join(_method_at(texts.get(frame.file, ""), frame.line)[2] for frame in stack)
     for warning in warnings:
         if warning.kind == "return-type":
             returned, name, _ = _method_at(texts[warning.file], warning.line)
-            is_running = any(one.function == name for one in stack)
+            is_running = any(frame.function == name for frame in stack)
             if _OBJECT.search(returned) and f"{name}(" in callers and not is_running:
                 yield Place(warning.file, warning.line, name)
 

@@ -146,8 +146,8 @@ class CppPeer(StoreWatcher):
 
         Like the course's grader, this trusts the log even if the student's `memberList` differs.
         """
-        what = "joined" if is_added else "removed"
-        self._log(address, f"Node {_address(member)} {what} at time {self._host.clock(self._peer)}")
+        verb = "joined" if is_added else "removed"
+        self._log(address, f"Node {_address(member)} {verb} at time {self._host.clock(self._peer)}")
         if self._host.code.logs_members:
             number = {int.from_bytes(member[:4], "little")}
             self._on_listed(self.members | number if is_added else self.members - number)
@@ -161,21 +161,21 @@ class CppPeer(StoreWatcher):
         self._on_listed(self.members)
 
     def _on_result(
-        self, address: bytes, number: int, ok: int, is_coordinator: int, own: int, raw_key: bytes,
-        raw_value: bytes, _stack: bytes,
+        self, address: bytes, number: int, ok: int, is_coordinator: int, student_id: int,
+        raw_key: bytes, raw_value: bytes, _stack: bytes,
     ) -> None:  # fmt: skip
         kind, key, logged = wire.KINDS[number], text_of(raw_key), text_of(raw_value)
         has_value = kind in ("create", "update") or bool(ok and kind == "read")
         self._log(
             address,
             f"{'coordinator' if is_coordinator else 'server'}: {kind} {'success' if ok else 'fail'}"
-            f" at time {self._host.clock(self._peer)}, transID={own}, key={key}"
+            f" at time {self._host.clock(self._peer)}, transID={student_id}, key={key}"
             + (f", value={logged}" if has_value else ""),
         )
         clients = self._host.clients
         value = clients.value_in(key, logged) if has_value else None
         answer = ReplicaAnswered(self.now, self.transaction, kind, key, value, self._peer, bool(ok))
-        (clients.on_coordinator if is_coordinator else clients.on_replica)(answer, own)
+        (clients.on_coordinator if is_coordinator else clients.on_replica)(answer, student_id)
 
     def _on_stored(self, raw_key: bytes, entry: bytes | None = None) -> None:
         key, clients = text_of(raw_key), self._host.clients
@@ -223,8 +223,8 @@ class CppPeer(StoreWatcher):
         file, line, function = place or (self._host.code.name, 0, function)
         error = f"{lines.quote(place) if place else function} {error}"
         self.end_line()
-        outer = dropwhile(lambda one: one.function != function, places)
-        callers = [Caller(*one) for one in dict.fromkeys(outer)][1:]
+        outer = dropwhile(lambda frame: frame.function != function, places)
+        callers = [Caller(*frame) for frame in dict.fromkeys(outer)][1:]
         if reason and (end := self._host.code.missing_return(places)):
             error += f". The cause may be that {end.function} can end without `return` ({end})"
         where = self.now, self._peer, file, line, function
@@ -256,9 +256,9 @@ class LoggedMember(NamedTuple):
 def logged_members(records: Sequence[wire.Record]) -> list[LoggedMember]:
     """Return the logged joins and removals among the driver's `records`, in order."""
     return [
-        LoggedMember(int.from_bytes(one[2][:4], "little"), bool(one[3]), one[4])
-        for one in records
-        if one[0] == wire.MEMBER
+        LoggedMember(int.from_bytes(record[2][:4], "little"), bool(record[3]), record[4])
+        for record in records
+        if record[0] == wire.MEMBER
     ]
 
 

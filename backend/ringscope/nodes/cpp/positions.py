@@ -47,6 +47,6 @@ class AskedPositions:
             self._keys |= zip(new, self._ask(wire.PLACE_KEY, new), strict=True)
 
     def _ask(self, step: int, texts: Sequence[str]) -> list[int]:
-        answers = ask(self._program(), [(step, 1, 0, [wire.argument(one)]) for one in texts])
-        found = [place % size * FULL_CIRCLE // size for place, size in answers]
+        answers = ask(self._program(), [(step, 1, 0, [wire.argument(text)]) for text in texts])
+        found = [position % size * FULL_CIRCLE // size for position, size in answers]
         return found + [0] * (len(texts) - len(found))

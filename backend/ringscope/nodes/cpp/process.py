@@ -68,9 +68,9 @@ class Process:
             folder = mkdtemp(prefix="ringscope-")
         except OSError as error:
             raise _not_started(error) from error
-        (its_in, self._to), (self._back, its_out) = os.pipe(), os.pipe()
+        (child_in, self._to), (self._back, child_out) = os.pipe(), os.pipe()
         # The size of the environment shifts stack addresses, so pad all values to a fixed length.
-        settings = {"FROM": its_in, "TO": its_out, "SEED": seed % 2**64}
+        settings = {"FROM": child_in, "TO": child_out, "SEED": seed % 2**64}
         settings |= {"SCRAMBLED": launch.is_scrambled, "TOOL": bool(launch.tool)}
         variables = {f"RINGSCOPE_{name}": f"{value:020}" for name, value in settings.items()}
         variables |= {name: os.environ[name] for name in _LIBRARY_PATHS if name in os.environ}
@@ -92,15 +92,15 @@ class Process:
                 subprocess.Popen(
                     [*launch.tool, program], cwd=folder, stdin=null, stdout=null, stderr=null,
                     env=variables | (_SCRAMBLING if launch.is_scrambled else {}),
-                    pass_fds=(its_in, its_out), start_new_session=True,
+                    pass_fds=(child_in, child_out), start_new_session=True,
                 )
             )  # fmt: skip
         except OSError as error:
             self.close()
             raise _not_started(error) from error
         finally:
-            os.close(its_in)
-            os.close(its_out)
+            os.close(child_in)
+            os.close(child_out)
         self._answers = select.poll() if hasattr(select, "poll") else None
         if self._answers:
             self._answers.register(self._back, select.POLLIN)

@@ -42,37 +42,37 @@ class KeyPresence:
         # The pending creates that overlap with a delete of the same key, and vice versa.
         self._raced: set[int] = set()
 
-    def start(self, one: OperationStarted) -> None:
+    def start(self, started: OperationStarted) -> None:
         """Record that an operation has started."""
-        met, before = self._met[one.key], self._exists.get(one.key, False)
-        if (after := _LEAVES.get(one.kind)) is not None:
-            self._changing[one.transaction] = after
+        met, before = self._met[started.key], self._exists.get(started.key, False)
+        if (after := _LEAVES.get(started.kind)) is not None:
+            self._changing[started.transaction] = after
             if rivals := [other for other in met if self._changing.get(other) is (not after)]:
-                self._raced.update(rivals, [one.transaction])
+                self._raced.update(rivals, [started.transaction])
             met.update({other: None for other, exists in met.items() if exists != after})
-            self._exists[one.key] = before if before == after else None
-        met[one.transaction] = before
+            self._exists[started.key] = before if before == after else None
+        met[started.transaction] = before
 
-    def met_by(self, one: OperationStarted) -> bool | None:
+    def met_by(self, started: OperationStarted) -> bool | None:
         """Return whether the key of a pending operation has existed since that operation started.
 
         True means all the time, False means never, and None means that it is uncertain.
         """
-        return self._met[one.key][one.transaction]
+        return self._met[started.key][started.transaction]
 
-    def end(self, one: OperationEnded) -> None:
+    def end(self, ended: OperationEnded) -> None:
         """Update the key's state from an operation's outcome.
 
         If a create and a delete of the same key overlap, their outcomes leave the state uncertain.
         """
-        number = one.transaction
-        before, after = self._met[one.key].pop(number), self._changing.pop(number, None)
+        number = ended.transaction
+        before, after = self._met[ended.key].pop(number), self._changing.pop(number, None)
         if number in self._raced:
             self._raced.remove(number)
-        elif after is not None and one.outcome == "success":
-            self._exists[one.key] = after
-        elif after is not None and one.outcome == "failure":
-            self._exists[one.key] = before
+        elif after is not None and ended.outcome == "success":
+            self._exists[ended.key] = after
+        elif after is not None and ended.outcome == "failure":
+            self._exists[ended.key] = before
 
 
 class LoggedClients(NodeClients):
@@ -104,10 +104,10 @@ class LoggedClients(NodeClients):
             self._values[started.key].append(value)
         return super().start(started, value)
 
-    def learn_id(self, transaction: int, own: int | None) -> None:
+    def learn_id(self, transaction: int, student_id: int | None) -> None:
         """Record the student's `transID` for the operation `transaction`, unless one is known."""
-        if own is not None:
-            self._ids.setdefault(transaction, own)
+        if student_id is not None:
+            self._ids.setdefault(transaction, student_id)
 
     def value_in(self, key: str, entry: str) -> str:
         """Extract a client's value from a stored entry, such as `black` from `black:61:0`.
@@ -122,45 +122,45 @@ class LoggedClients(NodeClients):
             return max(beginnings, key=len)
         return next(filter(known.__contains__, re.split(r"\W+", entry)), entry) if known else entry
 
-    def on_replica(self, answer: ReplicaAnswered, own: int) -> None:
+    def on_replica(self, answer: ReplicaAnswered, student_id: int) -> None:
         """Record a result that a replica logged with the `transID` `student_id`.
 
         `answer.transaction` is the operation whose messages led to the log call. The result is
         ignored unless that operation has the same kind and key.
         """
         if answer.transaction in self._alike.get((answer.kind, answer.key), ()):
-            self.learn_id(answer.transaction, own)
+            self.learn_id(answer.transaction, student_id)
             self.recent[answer.transaction].answers[answer.peer] = answer.ok
             self._emit(answer)
 
-    def on_coordinator(self, answer: ReplicaAnswered, own: int) -> None:
+    def on_coordinator(self, answer: ReplicaAnswered, student_id: int) -> None:
         """End the operation that matches a result which a coordinator has logged.
 
         The match is by `student_id` (the logged `transID`), else by the operation that led to the
         log call, else by age. Re-replication often logs as a coordinator too, and matches nothing.
         """
         alike = filter(self.recent.__contains__, self._alike.get((answer.kind, answer.key), ()))
-        fitting = [one for one in alike if self.recent[one].started.coordinator == answer.peer]
+        fitting = [op for op in alike if self.recent[op].started.coordinator == answer.peer]
         guesses = [
-            *(one for one in fitting if self._ids.get(one) == own and one in self.pending),
-            *(one for one in fitting if one == answer.transaction or self._ids.get(one) == own),
-            *(one for one in fitting if one in self.pending and one not in self._ids),
+            *(op for op in fitting if self._ids.get(op) == student_id and op in self.pending),
+            *(op for op in fitting if op == answer.transaction or self._ids.get(op) == student_id),
+            *(op for op in fitting if op in self.pending and op not in self._ids),
         ]
         if not guesses:
-            self._note_stray(answer, own)
+            self._note_stray(answer, student_id)
         elif (number := guesses[0]) in self.pending:
             if answer.ok and answer.value != "":
                 self.end(answer.tick, number, "success", answer.value)
             else:
                 self.end(answer.tick, number, self._outcome_of_fail(self.pending[number]))
 
-    def _note_stray(self, answer: ReplicaAnswered, own: int) -> None:
+    def _note_stray(self, answer: ReplicaAnswered, student_id: int) -> None:
         """Mark this peer's pending operations with the same `transID` as "unclear".
 
         A result that was logged with the wrong kind or key may still be meant for them.
         """
         for number in self.waiting_at(answer.peer):
-            if self._ids.get(number) == own:
+            if self._ids.get(number) == student_id:
                 self._logged[number] = "unclear"
 
     def _outcome_of_fail(self, call: ClientCall) -> Outcome:
@@ -169,16 +169,16 @@ class LoggedClients(NodeClients):
         It is a "failure" if the operation needs a key that is known to be absent. Otherwise it is a
         "failure" only if the replicas refused, and no running peer has the key.
         """
-        one = call.started
-        exists, needs_key = self._presence.met_by(one), one.kind != "create"
+        started = call.started
+        exists, needs_key = self._presence.met_by(started), started.kind != "create"
         if needs_key and exists is False:
             return "failure"
         is_refused = len(call.answers) >= _QUORUM and not any(call.answers.values())
-        may_be_held = self._is_held(one.key) if self.sees_copies else exists is not False
+        may_be_held = self._is_held(started.key) if self.sees_copies else exists is not False
         if is_refused and not may_be_held:
             return "failure"
         # A create may be refused because its key exists.
-        self._logged[one.transaction] = "fail" if exists is needs_key else "unclear"
+        self._logged[started.transaction] = "fail" if exists is needs_key else "unclear"
         return "timeout"
 
     def _report(self, event: AnyEvent) -> None:

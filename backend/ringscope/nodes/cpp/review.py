@@ -46,9 +46,15 @@ class Review(NamedTuple):
     def obstacles(self) -> list[str]:
         """A message for the student about each entry of `errors`, `hand_in` and `changes`."""
         return [
-            *(f"It plays here, but `make` fails, so it would earn 0. {one}" for one in self.errors),
-            *(f"It plays here, but may not build when handed in. {one}" for one in self.hand_in),
-            *(f"It plays here, but may differ when handed in. {one}" for one in self.changes),
+            *(
+                f"It plays here, but `make` fails, so it would earn 0. {issue}"
+                for issue in self.errors
+            ),
+            *(
+                f"It plays here, but may not build when handed in. {issue}"
+                for issue in self.hand_in
+            ),
+            *(f"It plays here, but may differ when handed in. {issue}" for issue in self.changes),
         ]
 
 
@@ -72,7 +78,7 @@ def _as_hand_in(errors: Sequence[Diagnostic], advice: str) -> list[Diagnostic]:
 
     The errors come from a missing header, so the others only repeat the first or follow from it.
     """
-    return [one._replace(kind="hand-in", text=f"{one.text} {advice}") for one in errors[:1]]
+    return [error._replace(kind="hand-in", text=f"{error.text} {advice}") for error in errors[:1]]
 
 
 def _unbuilt_store(sources: NodeSources) -> Iterator[Diagnostic]:
@@ -98,15 +104,17 @@ def _errors(sources: NodeSources, has_stdint: bool = False) -> list[Diagnostic]:
 
     def check(unit: str, flags: list[str]) -> Job:
         words = [*flags, *include_flags(sources), *tolerance, "-fsyntax-only", unit]
-        read = sorted((one, texts[one]) for one in included(unit, texts, texts.__getitem__))
+        read = sorted((path, texts[path]) for path in included(unit, texts, texts.__getitem__))
         return Job(cache.entry(compiler, words, read) / "checked", [*compiler.command, *words])
 
-    own = (one for one in units_of(sources) if not FRAMEWORK.fullmatch(basename(one).split(".")[0]))
+    student_units = (
+        unit for unit in units_of(sources) if not FRAMEWORK.fullmatch(basename(unit).split(".")[0])
+    )
     try:
         with suppress(OSError), ScratchFolder() as folder:
             sources.write(folder)
             flags = make_flags(sources, folder)
-            run_jobs([check(unit, flags[unit]) for unit in own], folder)
+            run_jobs([check(unit, flags[unit]) for unit in student_units], folder)
     except CompilerError as error:
         return errors_in(str(error), sources)
     return []

@@ -46,19 +46,19 @@ class RunawayWatch:
         """
         if not records:
             return None
-        kinds, sent, logged = [one[0] for one in records], self._sent, self._logged
+        kinds, sent, logged = [record[0] for record in records], self._sent, self._logged
         sent.room -= kinds.count(wire.SENT) + kinds.count(wire.REFUSED)
         logged.room -= kinds.count(wire.MEMBER)
         if wire.TEXT in kinds or wire.RESULT in kinds:
-            texts = (one[-2] for one in records if one[0] in (wire.TEXT, wire.RESULT))
+            texts = (record[-2] for record in records if record[0] in (wire.TEXT, wire.RESULT))
             logged.room -= sum(1 + len(text) // LINE_BYTES for text in texts)
-        what = records[-1][1] if kinds[-1] == wire.STOPPED else None
-        if what in (wire.NO_TIME, wire.NO_MEMORY):
-            number = next(one[1] for one in reversed(records) if one[0] == wire.CALL)
+        exceeded = records[-1][1] if kinds[-1] == wire.STOPPED else None
+        if exceeded in (wire.NO_TIME, wire.NO_MEMORY):
+            number = next(record[1] for record in reversed(records) if record[0] == wire.CALL)
             return self._exhausted(now, calls[number], *records[-1][1:])
         for allowance, counted, is_full, excess in (
-            (sent, _SENDS, what == wire.NETWORK_FULL, _NETWORK_FULL),
-            (logged, _LOGS, what == wire.LOG_FULL, ""),
+            (sent, _SENDS, exceeded == wire.NETWORK_FULL, _NETWORK_FULL),
+            (logged, _LOGS, exceeded == wire.LOG_FULL, ""),
         ):
             if is_full or allowance.room < 0:
                 allowance.deeds += self._deeds(now, calls, inboxes, records, counted)
@@ -78,28 +78,28 @@ class RunawayWatch:
         places = cache(lambda stack: _callers(code.lines.of(stack)))
         for record in records:
             if record[0] == wire.CALL:
-                _, number, place = record
-                peer, call = calls[number][1], (now, calls[number][0], place)
-                handled = (_named(inboxes[peer][-1 - place][2]) or "messages") if place >= 0 else ""
+                _, number, index = record
+                peer, call = calls[number][1], (now, calls[number][0], index)
+                handled = (_named(inboxes[peer][-1 - index][2]) or "messages") if index >= 0 else ""
             elif record[0] in counted:
                 is_sent = record[0] == wire.SENT
                 kind = _named(CppMessage(code, record[2], record[3], b"", 0)) if is_sent else ""
                 yield Deed(peer, kind, places(record[-1]), call, handled)
 
     def _exhausted(
-        self, now: int, call: wire.Call, what: int, megabytes: int, stacks: Sequence[bytes]
+        self, now: int, call: wire.Call, exceeded: int, megabytes: int, stacks: Sequence[bytes]
     ) -> NodeFailed:
         lines = self._code.lines
         lines.of(b"".join(stacks))  # Look up all addresses with one call of the external tool.
-        samples = [_callers(lines.of(one)) for one in stacks]
+        samples = [_callers(lines.of(stack)) for stack in stacks]
         places = busiest(samples)
-        count = sum(one[len(one) - len(places) :] == places for one in samples)
+        count = sum(sample[len(sample) - len(places) :] == places for sample in samples)
         first = places[0] if places else Caller(self._code.name, 0, wire.FUNCTIONS[call[0]])
         where = Place(first.file, first.line, first.function)
         line = lines.quote(where) if places else where.function
-        has_taken_memory = what == wire.NO_MEMORY or megabytes >= _MUCH_MEMORY
+        has_taken_memory = exceeded == wire.NO_MEMORY or megabytes >= _MUCH_MEMORY
         limit: RunLimit = "memory" if has_taken_memory else "time"
-        if what == wire.NO_MEMORY:
+        if exceeded == wire.NO_MEMORY:
             text = (
                 f"The peers have used up their memory, and {line} failed for lack of it. Another "
                 "line may have taken it."
@@ -124,4 +124,4 @@ def _named(message: CppMessage) -> str:
 
 
 def _callers(places: Sequence[Place]) -> tuple[Caller, ...]:
-    return tuple(Caller(*one) for one in dict.fromkeys(places))
+    return tuple(Caller(*frame) for frame in dict.fromkeys(places))

@@ -52,8 +52,10 @@ class Program:
     def find(self, name: str) -> Any:
         """Return the program's instance of the class called `name`, or raise `LookupError`."""
         if name not in self._found:
-            every = (one for holder, names in variables() for one in (holder, *names.values()))
-            fitting = (one for one in every if name in (cls.__name__ for cls in type(one).__mro__))
+            every = (value for holder, names in variables() for value in (holder, *names.values()))
+            fitting = (
+                value for value in every if name in (cls.__name__ for cls in type(value).__mro__)
+            )
             if (first := next(fitting, None)) is None:
                 raise LookupError(f"no variable of the program has an object of the class {name}")
             self._found[name] = first
@@ -105,5 +107,5 @@ class _Anything(ModuleType):
 
 def hide_ringscope() -> None:
     """Make `import ringscope` return a dummy module in which only `Program` works."""
-    stand_in = _Anything("ringscope")
-    sys.modules.update({"ringscope": stand_in, "ringscope.workloads": stand_in})
+    dummy = _Anything("ringscope")
+    sys.modules.update({"ringscope": dummy, "ringscope.workloads": dummy})

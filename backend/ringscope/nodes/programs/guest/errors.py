@@ -34,7 +34,9 @@ def place_of(error: BaseException) -> str:
     """Return the innermost `file:line` of the user's code in the traceback, or "" if none."""
     if isinstance(error, SyntaxError) and error.filename in OWN_FILES:
         return f"{error.filename}:{error.lineno}"
-    lines = [(one.f_code.co_filename, line) for one, line in traceback.walk_tb(error.__traceback__)]
+    lines = [
+        (frame.f_code.co_filename, line) for frame, line in traceback.walk_tb(error.__traceback__)
+    ]
     return next((f"{file}:{line}" for file, line in reversed(lines) if file in OWN_FILES), "")
 
 
@@ -92,24 +94,26 @@ def _limit(error: BaseException) -> str:
     """Describe the limit of Ringscope that caused `error`, or return "" if there is none."""
     if isinstance(error, AttributeError):
         kinds = [error.obj] if isinstance(error.obj, type(sys)) else type(error.obj).__mro__
-        if any(error.name in _LEFT_OUT.get(getattr(one, "__name__", ""), ()) for one in kinds):
+        if any(error.name in _LEFT_OUT.get(getattr(kind, "__name__", ""), ()) for kind in kinds):
             return f"a peer has no {error.name}, which is a limit of Ringscope"
-    return next((one.args[-1] for one in _causes(error) if isinstance(one, UnsupportedError)), "")
+    return next(
+        (cause.args[-1] for cause in _causes(error) if isinstance(cause, UnsupportedError)), ""
+    )
 
 
 def _lack(error: BaseException) -> str:
     """Describe the limit or setup problem that caused `error`, or return "" if there is none."""
     if RULES.is_faithful and (sentence := _limit(error)):
         return sentence
-    functions = [one.f_code.co_qualname for one, _ in traceback.walk_tb(error.__traceback__)]
+    functions = [frame.f_code.co_qualname for frame, _ in traceback.walk_tb(error.__traceback__)]
     match error:
-        case BaseExceptionGroup(exceptions=some) if RULES.is_faithful:
-            return next(filter(None, map(_lack, some)), "")
+        case BaseExceptionGroup(exceptions=errors) if RULES.is_faithful:
+            return next(filter(None, map(_lack, errors)), "")
         case UnsupportedError() | RefusedLibraryError():
             return str(error.args[-1])
         case ModuleNotFoundError(name=name):
-            cure = "install it, name its folder in libraries, or give it a stand-in in prepare"
-            return f"the program needs the module {name}; {cure}"
+            fix = "install it, name its folder in libraries, or give it a stand-in in prepare"
+            return f"the program needs the module {name}; {fix}"
         case AttributeError(name=name) if name not in ("send_fds", "recv_fds"):
             return _limit(error)
         case ImportError(name=str(module)) if RULES.is_faithful:
@@ -121,7 +125,7 @@ def _lack(error: BaseException) -> str:
         case FileNotFoundError(filename=str(name)) if os.path.basename(name).startswith("."):
             return f"the program needs {name}, and hidden files are not copied; write it in prepare"
         case OSError():
-            return next(filter(None, (vars(one).get("_excuse_") for one in _causes(error))), "")
+            return next(filter(None, (vars(cause).get("_excuse_") for cause in _causes(error))), "")
     return ""
 
 

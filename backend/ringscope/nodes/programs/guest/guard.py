@@ -72,8 +72,10 @@ class Guard:
 
     def find_spec(self, name: str, *_: object) -> None:
         """Raise `RefusedLibraryError` if `name` is a forbidden library and not a user module."""
-        own = (os.path.join(one, name + end) for one in sys.path[:1] for end in ("", ".py"))
-        if name in REFUSED_LIBRARIES and not any(map(os.path.exists, own)):
+        user_paths = (
+            os.path.join(folder, name + end) for folder in sys.path[:1] for end in ("", ".py")
+        )
+        if name in REFUSED_LIBRARIES and not any(map(os.path.exists, user_paths)):
             raise RefusedLibraryError(
                 f"{name} would bypass the virtual network and reach the real one, so Ringscope "
                 "cannot play a program that needs it",
@@ -81,8 +83,8 @@ class Guard:
             )
 
     def _check(self, event: str, arguments: tuple[Any, ...]) -> None:
-        if what := _REFUSED.get(event):
-            unsupported(what)
+        if action := _REFUSED.get(event):
+            unsupported(action)
         if event == "ctypes.dlsym":
             if arguments[1] == "PyThreadState_SetAsyncExc" and RULES.is_faithful:
                 unsupported("raise an exception in another thread")
@@ -103,8 +105,8 @@ class Guard:
             if not writes and path in self.left_out and not os.path.exists(path):
                 unsupported(f"read {named}", "that file is too large to be copied, so shorten it")
             is_inside = any(f"{path}/".startswith(f"{folder}/") for folder in self.folders)
-            is_void = path == os.devnull or (event == "os.mkdir" and os.path.isdir(path))
-            if writes and not (is_inside or is_void):
+            has_no_effect = path == os.devnull or (event == "os.mkdir" and os.path.isdir(path))
+            if writes and not (is_inside or has_no_effect):
                 unsupported(f"change {named} outside its folder", "give it a relative path")
 
 

@@ -31,8 +31,10 @@ def variables() -> Iterator[tuple[object, dict[str, Any]]]:
     """
     waiting, seen = deque[Any]([sys.modules["__main__"]]), set[int]()
     for task in SCHEDULER.tasks:
-        own = (one for one in frames(task.gr_frame) if one.f_code.co_filename in OWN_FILES)
-        waiting += (locals_of(one) for one in own if one.f_code.co_flags & 1)
+        user_frames = (
+            frame for frame in frames(task.gr_frame) if frame.f_code.co_filename in OWN_FILES
+        )
+        waiting += (locals_of(frame) for frame in user_frames if frame.f_code.co_flags & 1)
         waiting += filter(is_own, [task.thread])
     waiting += map(locals_of, _coroutines())
     kept = []  # Keep the objects alive, so that their ids are not reused.
@@ -48,16 +50,16 @@ def variables() -> Iterator[tuple[object, dict[str, Any]]]:
 def event_loop() -> Any:
     """Return the asyncio event loop that is running in any thread, or None if there is none."""
     every = (frame for task in SCHEDULER.tasks for frame in frames(task.gr_frame))
-    running = (one for one in every if one.f_code.co_qualname == "BaseEventLoop.run_forever")
-    return next((locals_of(one)["self"] for one in running), None)
+    running = (frame for frame in every if frame.f_code.co_qualname == "BaseEventLoop.run_forever")
+    return next((locals_of(frame)["self"] for frame in running), None)
 
 
 def _coroutines() -> list[Any]:
     """Return the frames of the user's coroutines that are running as asyncio tasks."""
     loop = "asyncio" in sys.modules and event_loop()
     tasks = sorted(sys.modules["asyncio.tasks"].all_tasks(loop), key=hash) if loop else ()
-    found = (getattr(one.get_coro(), "cr_frame", None) for one in tasks)
-    return [one for one in found if one and one.f_code.co_filename in OWN_FILES]
+    found = (getattr(task.get_coro(), "cr_frame", None) for task in tasks)
+    return [frame for frame in found if frame and frame.f_code.co_filename in OWN_FILES]
 
 
 def plain(value: Any, depth: int = 8) -> Any:
@@ -70,11 +72,13 @@ def plain(value: Any, depth: int = 8) -> Any:
     if isinstance(value, Enum):
         return value.name
     if depth and isinstance(value, Mapping):
-        return {_key(key, depth): plain(one, depth - 1) for key, one in value.items()}
+        return {_key(key, depth): plain(item, depth - 1) for key, item in value.items()}
     if depth and isinstance(value, set | frozenset):
-        return {_key(one, depth) for one in value}
+        return {_key(item, depth) for item in value}
     if depth and isinstance(value, list | tuple | deque | type({}.keys()) | type({}.values())):
-        return (tuple if isinstance(value, tuple) else list)(plain(one, depth - 1) for one in value)
+        return (tuple if isinstance(value, tuple) else list)(
+            plain(item, depth - 1) for item in value
+        )
     if depth and is_own(value):
         return plain(vars(value), depth - 1)
     return re.sub(" at 0x[0-9a-f]+", "", str(value))
@@ -98,14 +102,14 @@ def _words(value: Any, depth: int = 3) -> list[Any]:
         return []
     value = value if isinstance(value, _BOXES) else vars(value) if is_own(value) else ()
     if not isinstance(value, dict):
-        return [word for one in value for word in _words(one, depth - 1)]
+        return [word for item in value for word in _words(item, depth - 1)]
     found = []
-    for name, one in value.items():
-        if type(one) is bool:
+    for name, item in value.items():
+        if type(item) is bool:
             name = str(name).strip("_").removeprefix("is_")
-            found.append(name if one else f"not {name}")
+            found.append(name if item else f"not {name}")
         else:
-            found += _words(one, depth - 1)
+            found += _words(item, depth - 1)
     return found
 
 
@@ -136,7 +140,7 @@ class MemberLists:
 
     def peers_in(self, values: Any) -> list[int]:
         """Return the sorted peers that `values` refer to by number, host, IP address or port."""
-        numbers = {one for one in values if type(one) is int and 0 < one <= len(NETWORK.hosts)}
+        numbers = {item for item in values if type(item) is int and 0 < item <= len(NETWORK.hosts)}
         return sorted({*numbers, *(self._read([*values]) or ([], []))[0]})
 
     def _read(self, value: Any) -> Listed | None:

@@ -139,10 +139,10 @@ def failure(number: int) -> OSError:
     return OSError(number, os.strerror(number))
 
 
-def describe_limit(what: str, cure: str = _CURE) -> str:
+def describe_limit(action: str, fix: str = _CURE) -> str:
     """Return the message that a peer cannot do `action`, followed by the suggested `fix`."""
     return (
-        f"a peer cannot {what}, which is a limit of Ringscope and no fault of the program; {cure}"
+        f"a peer cannot {action}, which is a limit of Ringscope and no fault of the program; {fix}"
     )
 
 
@@ -166,39 +166,39 @@ def is_called_by_user() -> bool:
     return False
 
 
-def refuse(what: str, cure: str = _CURE) -> NoReturn:
+def refuse(action: str, fix: str = _CURE) -> NoReturn:
     """End the run because `action` is not supported, even if only a library attempted it.
 
     Use this only if continuing would give a wrong result, and only if `RULES.is_faithful`.
     """
     # The template process is preloading a library. Each peer will import it again later.
     if PIPE.fd < 0:
-        raise UnsupportedError(describe_limit(what, cure))
-    give_up(describe_limit(what, cure), place())
+        raise UnsupportedError(describe_limit(action, fix))
+    give_up(describe_limit(action, fix), place())
 
 
-def unsupported(what: str, cure: str = _CURE) -> NoReturn:
+def unsupported(action: str, fix: str = _CURE) -> NoReturn:
     """Reject the unsupported `action`, and end the run if the user's own code attempted it.
 
     A library gets an `UnsupportedError` instead, because it may have a fallback.
     """
     if is_called_by_user():
-        refuse(what, cure)
-    raise UnsupportedError(describe_limit(what, cure))
+        refuse(action, fix)
+    raise UnsupportedError(describe_limit(action, fix))
 
 
-def unsupported_with_note(what: str, cure: str = _CURE) -> NoReturn:
+def unsupported_with_note(action: str, fix: str = _CURE) -> NoReturn:
     """Call `unsupported`, but first report a note in case a library hides the exception."""
-    note_limit(describe_limit(what, cure))
-    unsupported(what, cure)
+    note_limit(describe_limit(action, fix))
+    unsupported(action, fix)
 
 
-def tolerate(what: str) -> None:
+def tolerate(action: str) -> None:
     """Allow the user's own code to use the real system for `action`, and report a note.
 
     A library gets an `UnsupportedError` instead, as in release 0.11.0. Under rules before version
     10, this function does nothing.
     """
     if RULES.is_faithful and not is_called_by_user():
-        raise UnsupportedError(describe_limit(what))
-    note_limit(describe_limit(what))
+        raise UnsupportedError(describe_limit(action))
+    note_limit(describe_limit(action))

@@ -75,18 +75,18 @@ def _telling_part(kind: Any) -> str:
 def _state(values: Any, depth: int) -> list[object]:
     """Return a cheap summary of `values`, which is compared to detect a loop without progress."""
     found: list[object] = []
-    for one in values:
-        kind: Any = type(one)
+    for value in values:
+        kind: Any = type(value)
         if not (part := _telling_part(kind)):
             continue
         if part == "value":
-            found.append(one)
+            found.append(value)
         elif part == "length":
-            found.append(len(one))
+            found.append(len(value))
         elif part == "rounded":  # Ignore the tiny steps between clock readings.
-            found.append(round(one, 2))
-        elif depth and (part == "variables" or is_own(one)):
-            found += _state(getattr(one, "__dict__", {}).values(), depth - 1)
+            found.append(round(value, 2))
+        elif depth and (part == "variables" or is_own(value)):
+            found += _state(getattr(value, "__dict__", {}).values(), depth - 1)
     return found
 
 
@@ -177,7 +177,9 @@ class Compiler:
     def name_of(self, path: str) -> str:
         """Return `path` relative to the user's folder, or "" if it is outside the `roots`."""
         path = os.path.abspath(path)
-        return next((path[len(one) + 1 :] for one in self.roots if path.startswith(one + "/")), "")
+        return next(
+            (path[len(root) + 1 :] for root in self.roots if path.startswith(root + "/")), ""
+        )
 
     def code_of(self, path: str) -> CodeType:
         """Return the compiled code of the user's file `path`, and add its name to `OWN_FILES`."""

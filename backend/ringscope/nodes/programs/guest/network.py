@@ -95,7 +95,9 @@ class End:
 
     def is_full(self) -> bool:
         """Return whether the receive buffer is full."""
-        return bool(sum(len(one) + _OVERHEAD for one, _ in self.queue) >= self.option("SO_RCVBUF"))
+        return bool(
+            sum(len(data) + _OVERHEAD for data, _ in self.queue) >= self.option("SO_RCVBUF")
+        )
 
     def is_listening(self) -> bool:
         """Return whether the socket accepts connections. This is always False for UDP."""
@@ -103,12 +105,12 @@ class End:
 
     def sharers(self) -> list["End"]:
         """Return this socket and the older open sockets that share its port, newest first."""
-        return [self, *(one for one in reversed(self._earlier) if one.fd in NETWORK.open)]
+        return [self, *(end for end in reversed(self._earlier) if end.fd in NETWORK.open)]
 
     def check_sharing(self, other: "End") -> None:
         """Raise `EADDRINUSE` unless the options of both sockets allow them to share a port."""
         names = ["SO_REUSEPORT"] + ["SO_REUSEADDR"] * (not other.is_listening())
-        if not any(self.options.get(one) and other.options.get(one) for one in names):
+        if not any(self.options.get(name) and other.options.get(name) for name in names):
             raise failure(errno.EADDRINUSE)
 
     def bind(self, host: str = ANY, port: int = 0) -> None:
@@ -118,8 +120,8 @@ class End:
         if other := NETWORK.bound.get((self.type, port)):
             if host != other.host and ANY not in (host, other.host):
                 unsupported_with_note("open one port at two of its addresses")
-            for one in other.sharers():
-                self.check_sharing(one)
+            for sharer in other.sharers():
+                self.check_sharing(sharer)
             self._earlier = other.sharers()[::-1]
         self.host, self.port, NETWORK.bound[self.type, port] = host, port, self
 
@@ -128,7 +130,7 @@ class End:
         NETWORK.open.pop(self.fd, None)
         if NETWORK.bound.get((self.type, self.port)) is self:
             del NETWORK.bound[self.type, self.port]
-            if heirs := [one for one in self._earlier if one.fd in NETWORK.open]:
+            if heirs := [end for end in self._earlier if end.fd in NETWORK.open]:
                 NETWORK.bound[self.type, self.port] = heirs[-1]
             elif self.chosen_at is not None and self.type == UDP:
                 NETWORK.closed_at[self.port] = self.chosen_at
@@ -168,7 +170,7 @@ class Network:
         self.me, self.size = setup["id"], len(setup["peers"])
         self.is_faithful = RULES.is_faithful = "is_faithful" in setup
         self.hosts, self.ips = (dict(enumerate(setup[name], 1)) for name in ("hosts", "ips"))
-        self.owners = {port: peer for peer, some in enumerate(setup["ports"], 1) for port in some}
+        self.owners = {port: peer for peer, ports in enumerate(setup["ports"], 1) for port in ports}
         self._peers = {host.partition(".")[0].lower(): peer for peer, host in self.hosts.items()}
         self._peers |= {ip: peer for peer, ip in self.ips.items()}
 
@@ -218,9 +220,9 @@ class Network:
         if port in self.owners:
             return self.owners[port]
         # Assume that each peer's extra ports have the same offsets from its declared port as ours.
-        mine = next(one for one, peer in self.owners.items() if peer == self.me)
-        fixed = (one.port for one in self.bound.values() if one.chosen_at is None)
-        others = (self.owners.get(port - own + mine) for own in fixed)
+        my_port = next(declared for declared, peer in self.owners.items() if peer == self.me)
+        fixed = (end.port for end in self.bound.values() if end.chosen_at is None)
+        others = (self.owners.get(port - fixed_port + my_port) for fixed_port in fixed)
         return next(filter(None, others), port % _SHARES if port >= 32768 else self.me)
 
     def misses(self, type: int, ip: str, port: int) -> bool:
@@ -231,9 +233,9 @@ class Network:
         end = self.bound.get((type, port))
         if not end or end.host in (ANY, LOOPBACK if ip == ANY else ip) or not self.is_faithful:
             return False
-        if is_own := self.peer_at(ip) == self.me:
+        if is_local := self.peer_at(ip) == self.me:
             observe("localhost", f"Port {port} is bound to {end.host}, and not open at {ip}.")
-        return is_own
+        return is_local
 
     def free_port(self, type: int) -> int:
         """Return a random unused port for a socket of the given `type`."""
@@ -279,12 +281,12 @@ class Network:
         """Deliver a UDP packet that `peer` sent from the address `ip` to the matching sockets."""
         kind, source, port, data, header = packet
         if kind == "refused":
-            for one in last.sharers() if (last := self.bound.get((UDP, port))) else ():
-                if one.remote and one.remote[1] == source:
-                    one.error = errno.ECONNREFUSED
+            for sharer in last.sharers() if (last := self.bound.get((UDP, port))) else ():
+                if sharer.remote and sharer.remote[1] == source:
+                    sharer.error = errno.ECONNREFUSED
             return
         ends = last.sharers() if (last := self.listener(UDP, peer, port)) else []
-        takers = (one for wanted in ((ip, source), None) for one in ends if one.remote == wanted)
+        takers = (end for wanted in ((ip, source), None) for end in ends if end.remote == wanted)
         ends = [*takers][: None if header == FOR_ALL else 1]
         if not ends and header == CONNECTED:
             self.transmit(peer, ("refused", port, source, b"", ()), ip, "")
@@ -307,7 +309,7 @@ class Network:
     def check_lack(self) -> None:
         """Report a note if opening an IPv6 socket failed, and no other socket is open."""
         lack, self.lacks = self.lacks, None
-        if lack and all(one.partner or not fd for fd, one in self.open.items()):
+        if lack and all(end.partner or not fd for fd, end in self.open.items()):
             note_limit(*lack)
 
     def check_silence(self) -> float:

@@ -61,8 +61,8 @@ def check_flags(flags: int, is_stream: bool) -> None:
     """End the run if `flags` of `send` or `recv` has an unsupported flag that affects the data."""
     refused = _REFUSED_FLAGS | (_socket.MSG_TRUNC if is_stream else _MORE)
     if RULES.is_faithful and (others := index(flags) & refused):
-        names = (one for one in dir(_socket) if one.startswith("MSG_"))
-        name = next((one for one in names if getattr(_socket, one) & others), others)
+        names = (flag for flag in dir(_socket) if flag.startswith("MSG_"))
+        name = next((flag for flag in names if getattr(_socket, flag) & others), others)
         refuse(f"use the flag {name}")
 
 

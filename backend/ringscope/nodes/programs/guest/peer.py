@@ -75,7 +75,7 @@ class Peer:
     def _make_home(self) -> None:
         home, setup = self._home, self._setup
         GUARD.folders, GUARD.virtual_files = (home, COMPILER.cache), NETWORK.open
-        GUARD.left_out = {os.path.join(home, one) for one in setup["left_out"]}
+        GUARD.left_out = {os.path.join(home, path) for path in setup["left_out"]}
         shutil.copytree(setup["folder"], home, copy_function=_copy)
         os.chdir(home)
         for path, content in setup["disk"].items():
@@ -93,9 +93,9 @@ class Peer:
 
         A deleted file maps to None. A new folder has a trailing slash and empty contents.
         """
-        now, before = (dict(_contents(one)) for one in (self._home, self._setup["folder"]))
-        gone = dict.fromkeys(one for one in before if one not in now and not one.endswith("/"))
-        return {path: one for path, one in now.items() if before.get(path) != one} | gone
+        now, before = (dict(_contents(folder)) for folder in (self._home, self._setup["folder"]))
+        gone = dict.fromkeys(path for path in before if path not in now and not path.endswith("/"))
+        return {path: data for path, data in now.items() if before.get(path) != data} | gone
 
     # --- the program ----------------------------------------------------------------------------
 
@@ -112,19 +112,19 @@ class Peer:
             Program.__init__(adapter, setup)
             sys.modules["__main__"] = adapter.main
             settings = (adapter.environment or {}).items()
-            os.environ.update({name: adapter._text(str(one)) for name, one in settings})
+            os.environ.update({name: adapter._text(str(value)) for name, value in settings})
             wait(None, max(0, setup["starts_at"] - SCHEDULER.now))
             *helpers, command = map(shlex.split, adapter._text(adapter.command).split(" & "))
             typed = adapter._text(adapter.types)
-            for one in (*helpers, command):  # `prepare` may import the program's modules
-                self._enter(one)
+            for words in (*helpers, command):  # `prepare` may import the program's modules
+                self._enter(words)
             adapter.prepare()
         except Exception as error:
             give_up_on(error)
             where = place_of(error) or setup["file"]
             give_up(f"{describe(error)}; that is in the class, not in the program", where)
-        for one in helpers:
-            _spawn(partial(self._run, one, ModuleType("__main__")), "main")
+        for words in helpers:
+            _spawn(partial(self._run, words, ModuleType("__main__")), "main")
             wait(None, _STARTUP)
         self._has_begun, self._has_joined = True, not typed
         _spawn(partial(self._type, typed), "")
@@ -298,8 +298,10 @@ class Peer:
     def _end_step(self, cause: str, number: int) -> None:
         if RECORDS or cause == "packet":
             records = [
-                ("printed", one[1].replace(self._home, "~")) if one[0] == "printed" else one
-                for one in RECORDS
+                ("printed", record[1].replace(self._home, "~"))
+                if record[0] == "printed"
+                else record
+                for record in RECORDS
             ]
             self._steps.append((cause, number, [*filter(None, SCHEDULER.ran)], records))
             RECORDS.clear()

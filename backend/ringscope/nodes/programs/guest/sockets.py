@@ -61,7 +61,7 @@ _INVALID = 32  # The value of `POLLNVAL`.
 _PROTOCOLS = {TCP: _socket.IPPROTO_TCP, UDP: _socket.IPPROTO_UDP}
 _MULTIPATH_TCP = 262  # A program cannot distinguish this protocol from TCP.
 _READ_HANG_UP = getattr(real, "POLLRDHUP", 0)
-_NONBLOCK, _CLOEXEC = (getattr(_socket, one, 0) for one in ("SOCK_NONBLOCK", "SOCK_CLOEXEC"))
+_NONBLOCK, _CLOEXEC = (getattr(_socket, name, 0) for name in ("SOCK_NONBLOCK", "SOCK_CLOEXEC"))
 
 
 class _StormWatch:
@@ -253,22 +253,22 @@ class Socket:
         if (end.is_shut or not port) and NETWORK.is_faithful:
             raise failure(errno.EPIPE if port else errno.EINVAL)
         end.port or end.bind()
-        is_for_all = ip.endswith(".255") and not NETWORK.peer_at(ip)
-        if is_for_all and not end.options.get("SO_BROADCAST"):
+        is_broadcast = ip.endswith(".255") and not NETWORK.peer_at(ip)
+        if is_broadcast and not end.options.get("SO_BROADCAST"):
             raise failure(errno.EACCES)
         if end.error:
             self._await(WRITE)
-        header = FOR_ALL if is_for_all else CONNECTED if end.remote == (ip, port) else ()
+        header = FOR_ALL if is_broadcast else CONNECTED if end.remote == (ip, port) else ()
         header = header if NETWORK.is_faithful else ()
         if NETWORK.misses(UDP, ip, port):
             end.error = errno.ECONNREFUSED if header else 0
             wait(None, 0)
             return len(data)
-        own = LOOPBACK if ip == ANY or ip.startswith("127.") else NETWORK.ips[NETWORK.me]
-        own = end.host if end.host.startswith("127.") else own
-        for peer in range(1, NETWORK.size + 1) if is_for_all else [NETWORK.route(UDP, ip, port)]:
+        source_ip = LOOPBACK if ip == ANY or ip.startswith("127.") else NETWORK.ips[NETWORK.me]
+        source_ip = end.host if end.host.startswith("127.") else source_ip
+        for peer in range(1, NETWORK.size + 1) if is_broadcast else [NETWORK.route(UDP, ip, port)]:
             _STORMS.count(peer, data)
-            NETWORK.transmit(peer, ("udp", end.port, port, data, header), own, place())
+            NETWORK.transmit(peer, ("udp", end.port, port, data, header), source_ip, place())
         SCHEDULER.now += _SENDING
         note_progress()
         if SCHEDULER.now >= SCHEDULER.until:
@@ -480,14 +480,14 @@ def socketpair(
         return client, Socket(fileno=listener._accept()[0])
     if family != _socket.AF_UNIX:
         raise failure(errno.EOPNOTSUPP)
-    other, one = Socket(type=type, proto=proto), Socket(type=type, proto=proto)
-    if one.type == TCP:
-        other.timeout = one.timeout = None
+    other, first = Socket(type=type, proto=proto), Socket(type=type, proto=proto)
+    if first.type == TCP:
+        other.timeout = first.timeout = None
         other.listen()
-        one.connect((LOOPBACK, other.getsockname()[1]))
+        first.connect((LOOPBACK, other.getsockname()[1]))
         other = Socket(fileno=other._accept()[0])
-    one._end.partner, other._end.partner = other._end, one._end
-    return tuple(Socket(type=type, fileno=each.detach()) for each in (one, other))
+    first._end.partner, other._end.partner = other._end, first._end
+    return tuple(Socket(type=type, fileno=each.detach()) for each in (first, other))
 
 
 # --- names ----------------------------------------------------------------------------------------
@@ -508,7 +508,7 @@ def getaddrinfo(
     if proto not in (0, *_PROTOCOLS.values()):  # The address is the same for all protocols.
         note_limit(describe_limit(other_protocols))
         proto = 0
-    host, port = (one.decode() if isinstance(one, bytes) else one for one in (host, port))
+    host, port = (part.decode() if isinstance(part, bytes) else part for part in (host, port))
     if host and flags & _socket.AI_NUMERICHOST and not host.replace(".", "").isdecimal():
         raise unknown
     if not isinstance(port, int | str | None):
@@ -522,9 +522,9 @@ def getaddrinfo(
             raise _socket.gaierror(_socket.EAI_SERVICE, "Servname not supported") from None
     ip = NETWORK.resolve(host or (ANY if flags & _socket.AI_PASSIVE else LOOPBACK))
     name = gethostbyname_ex(host)[0] if host and flags & _socket.AI_CANONNAME else ""
-    kinds = [one for one in _PROTOCOLS.items() if type in (0, one[0]) and proto in (0, one[1])]
+    kinds = [kind for kind in _PROTOCOLS.items() if type in (0, kind[0]) and proto in (0, kind[1])]
     address = ip, int(port or 0)
-    return [(_socket.AF_INET, *one, name * (one is kinds[0]), address) for one in kinds]
+    return [(_socket.AF_INET, *kind, name * (kind is kinds[0]), address) for kind in kinds]
 
 
 def gethostbyaddr(name: str) -> tuple[str, list[str], list[str]]:
@@ -619,9 +619,9 @@ def select(
     readers: Iterable[Any], writers: Iterable[Any], others: Iterable[Any], timeout: Any = None
 ) -> tuple[list[Any], ...]:
     """Implement `select.select`. The third result is always empty, as there is no urgent data."""
-    asked = [[(one, _fd(one)) for one in files] for files in (readers, writers)]
+    asked = [[(file, _fd(file)) for file in files] for files in (readers, writers)]
     if NETWORK.is_faithful:
-        asked.append([(one, _fd(one)) for one in others])
+        asked.append([(file, _fd(file)) for file in others])
         if timeout is not None and timeout < 0:
             raise ValueError("timeout must be non-negative")
         if any(fd >= FIRST_FD and fd not in NETWORK.open for files in asked for _, fd in files):
@@ -629,7 +629,7 @@ def select(
 
     def ready(also: int = 0) -> list[list[Any]]:
         pairs = zip(asked, (READ | ERROR | HANG_UP, WRITE | ERROR), strict=False)
-        return [[one for one, fd in some if events_of(fd) & (on | also)] for some, on in pairs]
+        return [[file for file, fd in files if events_of(fd) & (on | also)] for files, on in pairs]
 
     wait(lambda: any(ready()), timeout)
     # Another thread may have closed a socket during the wait, which also counts as ready.

@@ -76,9 +76,9 @@ def _set(owner: Any, /, **values: Any) -> None:
         setattr(owner, name, value)
 
 
-def _deny(what: str) -> NoReturn:
+def _deny(action: str) -> NoReturn:
     """Report a note and raise `EPERM`, like a system call that needs administrator rights."""
-    note_limit(describe_limit(what))
+    note_limit(describe_limit(action))
     raise failure(errno.EPERM)
 
 
@@ -98,9 +98,11 @@ def _guard_times_of_files() -> None:
         return value
 
     for name in ("st_atime", "st_mtime", "st_ctime"):
-        for one, unit in ((name, 1), (f"{name}_ns", 1e9)):
+        for attribute, unit in ((name, 1), (f"{name}_ns", 1e9)):
             setattr(
-                os.stat_result, one, property(partial(guarded, vars(os.stat_result)[one], unit))
+                os.stat_result,
+                attribute,
+                property(partial(guarded, vars(os.stat_result)[attribute], unit)),
             )
 
 
@@ -134,7 +136,8 @@ def _install_time() -> None:
     clocks = {"time": wall, "monotonic": monotonic, "perf_counter": monotonic}
     clocks |= dict.fromkeys(("process_time", "thread_time"), busy)
     steady = [
-        getattr(time, f"CLOCK_{one}", None) for one in ("MONOTONIC", "MONOTONIC_RAW", "BOOTTIME")
+        getattr(time, f"CLOCK_{suffix}", None)
+        for suffix in ("MONOTONIC", "MONOTONIC_RAW", "BOOTTIME")
     ]
     steady += _MORE_STEADY_CLOCKS
     # Use static methods, because a built-in that is stored in a class does not bind `self` either.
@@ -159,10 +162,12 @@ def _install_time() -> None:
 
     # A subclass would differ from the type of `datetime.min` and of values created by C libraries.
     # So we write into the dictionaries of the real classes, which `setattr` does not allow.
-    of_date, of_datetime = (gc.get_referents(vars(one))[0] for one in (date, datetime))
-    of_date["today"] = classmethod(lambda cls: cls.fromtimestamp(wall()))
-    of_datetime["now"] = classmethod(lambda cls, tz=None: cls.fromtimestamp(wall(), tz))
-    of_datetime["utcnow"] = classmethod(
+    date_dict, datetime_dict = (
+        gc.get_referents(vars(real_class))[0] for real_class in (date, datetime)
+    )
+    date_dict["today"] = classmethod(lambda cls: cls.fromtimestamp(wall()))
+    datetime_dict["now"] = classmethod(lambda cls, tz=None: cls.fromtimestamp(wall(), tz))
+    datetime_dict["utcnow"] = classmethod(
         lambda cls: cls.fromtimestamp(wall(), UTC).replace(tzinfo=None)
     )
     (getattr(sys, "_clear_internal_caches", None) or sys._clear_type_cache)()
@@ -205,7 +210,7 @@ def _install_threads() -> None:
         real(func)
 
     def threads() -> list[Any]:  # Threads without a title are Ringscope's own helpers.
-        return [one.thread for one in SCHEDULER.tasks if one.title or not NETWORK.is_faithful]
+        return [task.thread for task in SCHEDULER.tasks if task.title or not NETWORK.is_faithful]
 
     main: Any = threading.main_thread()
     _set(numbered(threading.Thread), start=start, join=join)
@@ -232,7 +237,7 @@ def _install_threads() -> None:
     virtual |= dict.fromkeys(("get_ident", "get_native_id"), threading.get_ident)
     _set(
         _thread,
-        **{name: for_the_user(getattr(_thread, name), one) for name, one in virtual.items()},
+        **{name: for_the_user(getattr(_thread, name), fake) for name, fake in virtual.items()},
     )
     import _threading_local
 

@@ -89,9 +89,9 @@ class Stream(End):
         """Bind to a port, or raise `EADDRINUSE` if a socket or recent connection holds it."""
         if port and NETWORK.is_faithful:
             until, last = _ENDED.get(port, (0, self))
-            for one in (*_STREAMS.values(), *[last] * (SCHEDULER.now < until)):
-                if one.port == port and one.chosen_at is None:
-                    self.check_sharing(one)
+            for stream in (*_STREAMS.values(), *[last] * (SCHEDULER.now < until)):
+                if stream.port == port and stream.chosen_at is None:
+                    self.check_sharing(stream)
         super().bind(host, port)
 
     def was_open(self) -> bool:
@@ -133,7 +133,7 @@ class Stream(End):
         super().close()
         self._is_closed = True
         while self.queue:
-            self.queue.pop().abort(0)
+            self.queue.pop().abort(error=0)
         lingers, seconds = self.option("SO_LINGER")
         if self.state == "open" and not self.buffer and (seconds or not lingers):
             self.write(b"") if not self.is_shut else self._end_if_done()
@@ -176,10 +176,10 @@ class Stream(End):
         """
         now = SCHEDULER.until
         if now > self._retry_at:
-            usual = (
+            default_timeout = (
                 _SEND_PATIENCE if self.state == "open" else 2 * 2 ** self.option("TCP_SYNCNT") - 1
             )
-            if now - self._since > (self.option("TCP_USER_TIMEOUT") / 1000 or usual):
+            if now - self._since > (self.option("TCP_USER_TIMEOUT") / 1000 or default_timeout):
                 self.abort(errno.ETIMEDOUT, tell=False)
                 return now
             self._pause = max(self._pause, min(2 * self._pause, _LONGEST_PAUSE))
@@ -263,7 +263,7 @@ class Stream(End):
 
 def _listener(peer: int, port: int) -> Stream | None:
     ends = last.sharers() if (last := NETWORK.listener(TCP, peer, port)) else []
-    return next((one for one in ends if isinstance(one, Stream) and one.is_listening()), None)
+    return next((end for end in ends if isinstance(end, Stream) and end.is_listening()), None)
 
 
 def _transmit(peer: int, packet: Packet, where: str) -> None:
@@ -293,4 +293,4 @@ def flush() -> float:
 
     Returns the earliest simulated time at which a connection has to act again, or infinity.
     """
-    return min([one.flush() for one in [*_BUSY.values()]], default=inf)
+    return min([stream.flush() for stream in [*_BUSY.values()]], default=inf)

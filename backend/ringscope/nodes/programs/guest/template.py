@@ -42,12 +42,12 @@ def main(channel_fd: int, root: str, patience: int, roots: list[str], scripts: l
 
     sys.dont_write_bytecode = True
     GUARD.install()
-    own: dict[str, None] = {}
+    user_files: dict[str, None] = {}
     for script in scripts:
-        _import_ahead(script, [os.path.dirname(script), *roots], own)
+        _import_ahead(script, [os.path.dirname(script), *roots], user_files)
     COMPILER.roots, COMPILER.cache, GUARD.is_on = roots, os.path.join(root, "compiled"), False
-    for file in own:
-        with suppress(Exception):  # the program will meet that itself
+    for file in user_files:
+        with suppress(Exception):  # The peer will hit the same error, and report it.
             COMPILER.code_of(file)
     sys.path[:0] = COMPILER.roots = roots[1:]  # Each peer gets its own copy of `roots[0]`.
     RECORDS.clear()  # Discard any output of the preloaded libraries.
@@ -66,7 +66,9 @@ def main(channel_fd: int, root: str, patience: int, roots: list[str], scripts: l
             GUARD.is_on = True
             _serve(Peer, alarm, patience)
         os.close(fd)
-        children = {one for one in (*children, child) if not os.waitpid(one, os.WNOHANG)[0]}
+        children = {
+            peer_pid for peer_pid in (*children, child) if not os.waitpid(peer_pid, os.WNOHANG)[0]
+        }
     for child in children:
         os.kill(child, signal.SIGKILL)
         os.waitpid(child, 0)
@@ -105,14 +107,14 @@ def _import_ahead(file: str, roots: list[str], seen: dict[str, None]) -> None:
             statements = ast.parse(source.read()).body
     except (OSError, SyntaxError, ValueError):
         return
-    for one in statements:  # The list grows during the loop.
-        statements += (*one.body, *one.orelse) if isinstance(one, ast.Try | ast.If) else ()
-        statements += (x for y in getattr(one, "handlers", ()) for x in y.body)
-        if not isinstance(one, ast.Import | ast.ImportFrom):
+    for node in statements:  # The list grows during the loop.
+        statements += (*node.body, *node.orelse) if isinstance(node, ast.Try | ast.If) else ()
+        statements += (x for y in getattr(node, "handlers", ()) for x in y.body)
+        if not isinstance(node, ast.Import | ast.ImportFrom):
             continue
-        module, level = getattr(one, "module", None) or "", getattr(one, "level", 0)
+        module, level = getattr(node, "module", None) or "", getattr(node, "level", 0)
         folders = [os.path.join(os.path.dirname(file), *[".."] * (level - 1))] if level else roots
-        for name in [module] * bool(module) + [f"{module}.{x.name}".strip(".") for x in one.names]:
+        for name in [module] * bool(module) + [f"{module}.{x.name}".strip(".") for x in node.names]:
             parts = name.split(".")
             stems = [os.path.join(f, *parts[: n + 1]) for f in folders for n in range(len(parts))]
             paths = [os.path.normpath(s + end) for s in stems for end in (".py", "/__init__.py")]
@@ -121,5 +123,5 @@ def _import_ahead(file: str, roots: list[str], seen: dict[str, None]) -> None:
                     _import_ahead(path, roots, seen)
             is_own = level or any(map(os.path.exists, (*stems, *paths)))
             if not is_own and parts[0] not in _NOT_AHEAD:
-                with suppress(Exception):  # the program will meet that itself
+                with suppress(Exception):  # The peer will hit the same error, and report it.
                     __import__(name)

@@ -127,14 +127,16 @@ class Scheduler:
         Returns the time at which a thread may need to run next, or infinity if none has a deadline.
         """
         while (now := self.now) < until:
-            due = [one for one in self.tasks if one.deadline <= now or (one.ready and one.ready())]
+            due = [
+                task for task in self.tasks if task.deadline <= now or (task.ready and task.ready())
+            ]
             if due:
                 task = self.random.choice(due) if due[1:] else due[0]
                 self.now, self.ran[task.title] = now + SWITCH, None
                 task.switch()
                 if once:
                     return now
-            elif (soonest := min([one.deadline for one in self.tasks], default=inf)) < until:
+            elif (soonest := min([task.deadline for task in self.tasks], default=inf)) < until:
                 self.now = soonest
             else:
                 return soonest
