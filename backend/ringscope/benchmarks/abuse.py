@@ -1,8 +1,8 @@
-"""Response times and data of ordinary users while other clients misuse the server.
+"""Measure response times and data loss for ordinary users while other clients flood the server.
 
-Each user starts a run, watches it and clicks.  Meanwhile a process floods the server over a socket
-and over HTTP, with texts that take long to parse, and holds idle connections; for some time the
-disk is full.  The misuse comes from other addresses of this machine.
+Each user starts a run, watches it and sends actions. Meanwhile, another process floods the server
+over Socket.IO and HTTP, sends scenarios that are slow to parse, and holds idle connections. The
+flood comes from other loopback addresses. For part of the time, the disk is also full.
 """
 
 import json
@@ -29,9 +29,9 @@ from ringscope.benchmarks.measure import Bench
 T = TypeVar("T")
 
 _ELSEWHERE, _FURTHER = "127.0.0.2", "127.0.0.3"
-#: Threads that send requests without a pause.
+#: The number of threads for each of the two kinds of HTTP flood.
 _HASTY = 20
-#: Seconds from one click of a user to the next, on average.
+#: The average time between two clicks of a user, in seconds.
 PAUSE = 1.0
 _FULL = 507
 
@@ -41,19 +41,26 @@ _FULL = 507
 
 @dataclass
 class User:
-    """Starts a run, watches it and clicks; `waited`: the seconds until each response."""
+    """A simulated user who starts a run, watches it and sends actions.
+
+    Attributes:
+        number: Identifies the user, and seeds the user's random choices.
+        waited: The response time of each request, in seconds.
+        saved: The action lines that the server has confirmed.
+        refused: The number of requests that the server refused because its disk was full.
+    """
 
     address: str
     number: int
     waited: list[float] = field(default_factory=list)
     run: str = ""
-    saved: list[str] = field(default_factory=list)  # lines that the server has confirmed
-    refused: int = 0  # because the disk was full
+    saved: list[str] = field(default_factory=list)
+    refused: int = 0
 
     def work(self, clicks: int, pause: float = PAUSE) -> "User":
-        """Click `clicks` times."""
+        """Start a run, send `clicks` actions about `pause` seconds apart, and return `self`."""
         chance = random.Random(self.number)
-        time.sleep(chance.uniform(0, 2 * pause))  # users differ in speed
+        time.sleep(chance.uniform(0, 2 * pause))  # Users do not all start at once.
         while not self.run:
             with self._refusable():
                 self.run = self._timed(start_run, self.address, 10, 10_000, seed=self.number)
@@ -97,7 +104,7 @@ def _answer(viewer: Viewer, event: str, **payload: Any) -> dict[str, Any]:
 
 
 def _look_on(viewer: Viewer, seconds: float) -> None:
-    """Read what the server sends for `seconds` seconds."""
+    """Read and discard the server's messages for `seconds` seconds."""
     until = time.perf_counter() + seconds
     while (left := until - time.perf_counter()) > 0:
         if select.select([viewer.socket], [], [], left)[0]:
@@ -109,9 +116,15 @@ def _look_on(viewer: Viewer, seconds: float) -> None:
 
 @contextmanager
 def misused(address: str, idle: int, hasty: int = _HASTY) -> Iterator[IO[bytes]]:
-    """Return a context in which the server at `address` is misused, also by `idle` connections.
+    """Flood the server at `address` from a child process while the `with` block runs.
 
-    Its value is a file with a line for each time that the flooding socket was disconnected.
+    Args:
+        idle: The number of idle connections to hold open.
+        hasty: The number of threads for each of the two kinds of HTTP flood.
+
+    Yields:
+        The child's output, which has a line for each time that its Socket.IO client was
+        disconnected.
     """
     program = f"from ringscope.benchmarks import abuse; abuse.misuse({address!r}, {idle}, {hasty})"
     process = subprocess.Popen([sys.executable, "-P", "-c", program], stdout=subprocess.PIPE)
@@ -126,7 +139,11 @@ def misused(address: str, idle: int, hasty: int = _HASTY) -> Iterator[IO[bytes]]
 
 
 def misuse(address: str, idle: int, hasty: int) -> None:
-    """Misuse the server without end; prints a line when it has begun."""
+    """Hold `idle` connections and flood the server until this process is killed.
+
+    `hasty` is the number of threads for each kind of HTTP flood. A line is printed once the flood
+    has started.
+    """
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
     port = urlsplit(address).port or 80
@@ -143,7 +160,7 @@ def _connect(port: int) -> socket.socket:
 
 
 def _flood_socket(address: str, port: int) -> None:
-    """Send commands over a socket and never wait for an answer."""
+    """Send Socket.IO commands forever, without waiting for replies."""
     while True:
         with suppress(Exception):
             viewer = Viewer(address, _connect(port))
@@ -155,7 +172,7 @@ def _flood_socket(address: str, port: int) -> None:
 
 
 def _flood_requests(_: str, port: int) -> None:
-    """Send one request after the other."""
+    """Request the list of scenarios forever, without pausing."""
     while True:
         with suppress(Exception):
             connection = HTTPConnection("127.0.0.1", port, source_address=(_ELSEWHERE, 0))
@@ -165,7 +182,7 @@ def _flood_requests(_: str, port: int) -> None:
 
 
 def _flood_texts(_: str, port: int) -> None:
-    """Have one long timeline after the other checked."""
+    """Send long scenarios for the server to validate, forever."""
     lines = "".join(f"AT {tick} DROP 0.1 FROM 1-24 TO 25-48\n" for tick in range(1, 1990))
     while True:
         with suppress(Exception):
@@ -179,7 +196,7 @@ def _flood_texts(_: str, port: int) -> None:
 
 @contextmanager
 def full_disk(process: int) -> Iterator[None]:
-    """Return a context in which no file of a process can grow."""
+    """Simulate a full disk for the process with this id, by setting its file size limit to 0."""
     before = resource.prlimit(process, resource.RLIMIT_FSIZE)
     resource.prlimit(process, resource.RLIMIT_FSIZE, (0, before[1]))
     try:
@@ -192,7 +209,7 @@ def full_disk(process: int) -> Iterator[None]:
 
 
 def abuse(bench: Bench) -> None:
-    """How long ordinary users wait for answers, and how much of their work is lost."""
+    """Measure ordinary users' response times and lost actions while the server is being flooded."""
     number, seconds = bench.scale.users, bench.scale.seconds
     with started(bench.folder("abuse")) as (address, process), misused(address, 40 * number):
         with ThreadPoolExecutor(number) as pool:
@@ -216,6 +233,6 @@ def abuse(bench: Bench) -> None:
 
 
 def missing(user: User) -> set[str]:
-    """Return what the server has lost of a user's run although it had confirmed it."""
+    """Return the user's actions that the server confirmed, but that are no longer in the run."""
     info = json.loads(ask(f"{user.address}/api/runs/{user.run}"))
     return set(user.saved) - set(info["actions"])

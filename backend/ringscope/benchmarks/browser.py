@@ -1,6 +1,6 @@
-"""Live runs: frames, viewers, seeking, and the page in a real browser.
+"""Benchmarks of live runs: building frames, serving viewers, seeking, and drawing in a browser.
 
-All but `frames` use a real server on a free port, with a process and a folder of its own.
+All except `frames` start a real server on a free port, in its own process and folder.
 """
 
 import json
@@ -30,17 +30,20 @@ from ringscope.runs.saved import STATIC_DIR
 from ringscope.server.runs.frames import FrameBuilder
 from ringscope.simulation.cluster import Cluster
 
-#: Seconds that an answer of the server may take.
+#: The timeout for a response from the server, in seconds.
 _PATIENCE = 60
 
 
 class CannotMeasureError(Exception):
-    """There is no server or no browser to measure with; the text says why."""
+    """A benchmark cannot run, for example because there is no browser. The message says why."""
 
 
 def frames(bench: Bench) -> None:
-    """A tick's events folded, drawn as a frame, and encoded; the simulation is not counted."""
-    ticks = 50  # in a sample; the first sample is a warm-up
+    """Measure how many dashboard frames the server can build and encode per second.
+
+    This includes adding each tick's events to the history, but not simulating the tick.
+    """
+    ticks = 50  # Ticks per sample. The first sample is a warm-up.
     for peers in bench.scale.drawn:
         scenario = create(peers, f"STARTS_PER_TICK: {peers}\n")
         cluster, history = (
@@ -71,14 +74,21 @@ def frames(bench: Bench) -> None:
 
 @contextmanager
 def serving(instance: Path, *options: str, of: Path | None = None) -> Iterator[str]:
-    """Start a server, ours or that `of` another `ringscope`; its address is the value."""
+    """Run a server on a free port during the `with` block, and yield its URL.
+
+    `instance` is the server's data folder, and `options` go to `ringscope serve`. `of` is the path
+    of another installation's `ringscope` command, to run instead of this one.
+    """
     with started(instance, *options, of=of) as (address, _):
         yield address
 
 
 @contextmanager
 def started(instance: Path, *options: str, of: Path | None = None) -> Iterator[tuple[str, int]]:
-    """Start a server; its address and the number of its process are the value."""
+    """Run a server during the `with` block, and yield its URL and process id.
+
+    The arguments are the same as for `serving`. Raises `CannotMeasureError` if the start fails.
+    """
     command = [str(of)] if of else python_command("ringscope.cli")
     process = subprocess.Popen(
         [*command, "serve", "--port", "0", "--instance", str(instance), *options],
@@ -107,7 +117,7 @@ def started(instance: Path, *options: str, of: Path | None = None) -> Iterator[t
 
 
 def _servers(bench: Bench, name: str) -> Iterator[AbstractContextManager[str]]:
-    """Yield our server, and that of the other installation if there is one."""
+    """Yield a context manager for our server, and another for `bench.other` if it is set."""
     yield serving(bench.folder(name))
     if bench.other:
         yield serving(bench.folder(f"{name}-other"), of=bench.other)
@@ -116,7 +126,7 @@ def _servers(bench: Bench, name: str) -> Iterator[AbstractContextManager[str]]:
 def ask(
     address: str, body: dict[str, Any] | None = None, headers: dict[str, str] | None = None
 ) -> bytes:
-    """Return the server's response to a GET, or to a POST of `body`."""
+    """Send a GET request to `address`, or POST `body` as JSON, and return the response body."""
     data = None if body is None else json.dumps(body).encode()
     headers = {"Content-Type": "application/json", **(headers or {})}
     request = urllib.request.Request(address, data, headers)
@@ -125,17 +135,17 @@ def ask(
 
 
 def start_run(address: str, peers: int, ticks: int, **options: Any) -> str:
-    """Start a run of `peers` peers with creates and reads; return its id."""
+    """Start the course's READ test on the server at `address`, and return the id of the run."""
     text = f"MAX_NNB: {peers}\nTICKS: {ticks}\nCRUD_TEST: READ\nSTARTS_PER_TICK: {peers}\n"
     answer = ask(f"{address}/api/runs", {"text": text, "name": "bench", **options})
     return str(json.loads(answer)["id"])
 
 
 def rewind(bench: Bench) -> None:
-    """Going through time: how long until the state of any tick of a computed run is there.
+    """Measure how long the server takes to return the state at a random tick of a finished run.
 
-    The ticks are drawn to and fro, the same ones in every call of the benchmark.  Then the smallest
-    run is saved as one HTML file.
+    The random ticks are the same in every call. This also measures the size of the smallest run
+    when it is saved as one HTML file.
     """
     ticks = bench.scale.ticks
     with ExitStack() as servers:
@@ -155,9 +165,9 @@ def rewind(bench: Bench) -> None:
 
 
 def _jumper(bench: Bench, run: str) -> Callable[[], float]:
-    """Return a function that asks for the next random tick, and returns the milliseconds."""
+    """Return a function that fetches the state at a random tick and returns the time in ms."""
     ticks, order = bench.scale.ticks, random.Random(7)
-    ask(f"{run}/snapshot?tick={ticks - 1}")  # the first one may have to start a process
+    ask(f"{run}/snapshot?tick={ticks - 1}")  # The first request may have to start a process.
     return lambda: 1000 * bench.time(partial(ask, f"{run}/snapshot?tick={order.randrange(ticks)}"))
 
 
@@ -168,7 +178,7 @@ _WARM_UP_TICKS = 20
 
 
 class Viewer:
-    """A Socket.IO client that does as little as possible, so that the server is measured."""
+    """A minimal Socket.IO client, so that benchmarks measure the server and not the client."""
 
     def __init__(self, address: str, connected: socket.socket | None = None) -> None:
         try:
@@ -176,7 +186,7 @@ class Viewer:
         except ImportError:
             raise CannotMeasureError("the Socket.IO client of the tests is not installed") from None
         url = address.replace("http", "ws", 1) + "/socket.io/?EIO=4&transport=websocket"
-        # Its check of the encoding, in Python, would take longer than all the rest.
+        # The library's UTF-8 validation is written in Python, and would take most of the time.
         self.socket = create_connection(
             url, timeout=_PATIENCE, skip_utf8_validation=True, socket=connected
         )
@@ -189,10 +199,10 @@ class Viewer:
         self.socket.send("420" + json.dumps([name, payload]))
 
     def receive(self, beginning: str = "") -> str:
-        """Return the next message that begins so."""
+        """Return the next message that starts with `beginning`. Earlier messages are discarded."""
         while True:
             text = str(self.socket.recv())
-            if text == "2":  # the server checks that the client is still connected
+            if text == "2":  # Answer the server's ping.
                 self.socket.send("3")
             if text.startswith(beginning):
                 return text
@@ -210,11 +220,11 @@ _decode = msgspec.json.Decoder(tuple[str, _Frame]).decode
 
 
 def viewers(bench: Bench) -> None:
-    """Measure the time from a tick of a live run until fifty viewers have its frame, all in one
-    thread.
+    """Measure the delay from requesting a tick of a live run until each viewer has its frame.
 
-    The run is paused and stepped: a tick begins when it is requested, a moment known to both sides,
-    so each figure is an upper bound that includes the request.
+    All viewers share one thread. The run is paused and advanced one step at a time, so that the
+    client knows when each tick was requested. Each delay includes that request, so it is an upper
+    bound.
     """
     number, seconds = bench.scale.viewers, bench.scale.seconds
     with serving(bench.folder("viewers")) as address:
@@ -234,7 +244,7 @@ def viewers(bench: Bench) -> None:
 def _watched(
     clock: Callable[[], float], driver: Viewer, watching: list[Viewer], run: str, seconds: float
 ) -> dict[int, list[float]]:
-    """Step the run in even time; return for each tick the seconds until each viewer had it."""
+    """Step the run at a constant rate, and return each viewer's delay in seconds, by tick."""
     by_socket: dict[Any, Viewer] = {viewer.socket.sock: viewer for viewer in (driver, *watching)}
     began: dict[int, float] = {}
     delays: dict[int, list[float]] = defaultdict(list)
@@ -255,7 +265,7 @@ def _watched(
 
 
 def report(bench: Bench, delays: list[float]) -> None:
-    """Report percentiles over all viewers and ticks, and frames a second."""
+    """Report the median and 95th percentile of `delays` (in seconds), and the frame rate."""
     if not delays:
         bench.miss("viewers", "no frame arrived")
         return
@@ -270,29 +280,29 @@ def report(bench: Bench, delays: list[float]) -> None:
 
 # --- A browser ------------------------------------------------------------------------------------
 
-#: Switches off what no test needs, and every request to other servers.
+#: Chromium flags that disable unneeded features and all requests to other hosts.
 FLAGS = (
     "--no-sandbox",
     "--disable-gpu",
     "--disable-dev-shm-usage",
     "--disable-background-networking",
     "--host-resolver-rules=MAP * ~NOTFOUND , EXCLUDE 127.0.0.1 , EXCLUDE localhost",
-    # The first two are pages of their own behind the address bar, which each new window loads and
-    # never shows, and which take nearly as long as the page.  The others are what Playwright
-    # disables for good reasons: of two lists, Chromium reads the last.
+    # The first two features are hidden pages for the address bar. Each new window loads them, which
+    # takes nearly as long as our page. The rest repeat Playwright's own list, because Chromium only
+    # reads the last --disable-features.
     "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,"
     "AvoidUnnecessaryBeforeUnloadCheckSync,DestroyProfileOnBrowserClose,HttpsUpgrades,MediaRouter,OptimizationHints,PaintHolding,"
     "ThirdPartyStoragePartitioning",
 )
 _NAMES = (
-    "chromium-headless-shell",  # has no window around the page, and so takes a quarter less time
+    "chromium-headless-shell",  # It has no browser window, and takes 25% less time.
     "chromium",
     "chromium-browser",
     "google-chrome",
     "google-chrome-stable",
     "chrome",
 )
-#: Windows has no browser on its PATH.  They lie below the folders that these variables name.
+#: On Windows, browsers are not on the PATH. They are in the folders that these variables name.
 _WINDOWS_FOLDERS = ("PROGRAMFILES", "PROGRAMFILES(X86)", "LOCALAPPDATA")
 _WINDOWS_BROWSERS = (
     "Google/Chrome/Application/chrome.exe",
@@ -301,7 +311,11 @@ _WINDOWS_BROWSERS = (
 
 
 def find_chromium() -> str | None:
-    """Return the path of a Chromium: the chosen one, the system's, or Playwright's own."""
+    """Return the path of a Chromium browser, or None if there is none.
+
+    If `RINGSCOPE_CHROMIUM` is set, only that browser is considered. Otherwise a system browser is
+    preferred to Playwright's. Raises `CannotMeasureError` if Playwright is not installed.
+    """
     try:
         from playwright.sync_api import sync_playwright
     except ImportError:
@@ -319,8 +333,9 @@ def find_chromium() -> str | None:
 
 @contextmanager
 def browsing(*flags: str) -> Iterator[Any]:
-    """Return a context with Chromium, started by Playwright; raises `CannotMeasureError` if there
-    is none.
+    """Launch Chromium with the extra `flags`, and yield it as a Playwright `Browser`.
+
+    Raises `CannotMeasureError` if Chromium or Playwright is missing.
     """
     if (path := find_chromium()) is None:
         raise CannotMeasureError("no Chromium was found; set RINGSCOPE_CHROMIUM to one")
@@ -334,7 +349,8 @@ def browsing(*flags: str) -> Iterator[Any]:
             browser.close()
 
 
-#: Counts the browser's own frames, and the different ticks shown in them.
+#: JavaScript that measures the browser's frames per second, and the distinct ticks shown per
+#: second.
 _COUNT = """milliseconds => new Promise(done => {
   const began = performance.now(), ticks = new Set();
   let frames = 0;
@@ -350,23 +366,25 @@ _COUNT = """milliseconds => new Promise(done => {
 
 
 def frame_rates(window: Any, seconds: float) -> list[float]:
-    """Watch a page; return the frames that it draws in a second, and the ticks that it shows."""
+    """Watch a Playwright page for `seconds`, and return its frames and ticks shown per second."""
     return list(window.evaluate(_COUNT, 1000 * seconds))
 
 
 def check_built() -> None:
-    """Raise `CannotMeasureError` if there is no page."""
+    """Raise `CannotMeasureError` if the dashboard's frontend has not been built."""
     if not (STATIC_DIR / "index.html").is_file():
         raise CannotMeasureError("the page has not been built; make setup builds it")
 
 
 def page(bench: Bench) -> None:
-    """How many pictures of a large group a real browser draws in a second, on ring and matrix."""
+    """Measure the frame rate of the ring and matrix views for a large cluster in a real browser."""
     check_built()
-    peers, speed = bench.scale.page_peers, 25  # ticks a second, as many as the server draws
+    peers, speed = bench.scale.page_peers, 25  # The speed, in ticks/s, is the server's frame rate.
     views = {"ring": "r", "matrix": "l"}
-    samples: dict[str, list[list[list[float]]]] = {name: [] for name in views}  # by side
-    for server in _servers(bench, "page"):  # one after the other, since a run keeps a core busy
+    # For each view, the samples of each installation.
+    samples: dict[str, list[list[list[float]]]] = {name: [] for name in views}
+    # The servers run one after the other, because a run keeps a core busy.
+    for server in _servers(bench, "page"):
         with browsing() as browser, server as address:
             run = start_run(address, peers, 5000, speed=speed)
             window = browser.new_page(viewport={"width": 1440, "height": 900})

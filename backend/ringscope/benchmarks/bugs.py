@@ -1,7 +1,7 @@
-"""How soon the search finds `planted` bugs and `mutants`, and whether it blames sound nodes.
+"""Measure how fast the failure search finds bugs, and whether it reports any in correct nodes.
 
-The search has its default options and one process.  Times are processor times until a schedule
-violates a guarantee; shrinking comes on top.
+The bugs come from the modules `planted` and `mutants`. The search runs in one process with its
+default options. Times are CPU times until a schedule violates a guarantee, without shrinking.
 """
 
 import time
@@ -20,12 +20,12 @@ from ringscope.nodes.loading.code import from_source
 from ringscope.scenario import Scenario
 from ringscope.scenario.with_node import scenario_of
 
-#: Seeds of the search for each bug, at most.
+#: The maximum number of seeds with which each bug is searched for.
 SEEDS = 5
 
 
 def bugs(bench: Bench) -> None:
-    """Measure the seconds to each bug, and the share of the bugs that each seed finds in time."""
+    """Measure the time to find each planted bug, and the percentage found within the time limit."""
     scale, seeds = bench.scale, range(1, min(SEEDS, bench.scale.repeats) + 1)
     names, found = [*BUGS][: scale.bugs], dict.fromkeys(seeds, 0)
     for name in names:
@@ -43,7 +43,7 @@ def bugs(bench: Bench) -> None:
 
 
 def mutants(bench: Bench) -> None:
-    """Measure the share of some fresh mutants of the sound nodes that the search convicts."""
+    """Measure the percentage of randomly mutated nodes in which the failure search finds a bug."""
     scale = bench.scale
     seed = Random().randrange(1_000_000) if scale.mutant_seed is None else scale.mutant_seed
     survivors = [
@@ -57,9 +57,9 @@ def mutants(bench: Bench) -> None:
 
 
 def fresh_mutants(seed: int) -> Iterator[tuple[str, Mutant, Scenario]]:
-    """Yield in random order each sound node's name with a mutant that passes its own scenario.
+    """Yield the mutants of all correct nodes in random order, with the node's name and a scenario.
 
-    The other mutants need no search.
+    A mutant that already fails in its node's own scenario is skipped, because it needs no search.
     """
     every = [(name, one) for name in SOUND for one in mutants_of(planted_source(name))]
     for name, mutant in Random(seed).sample(every, len(every)):
@@ -69,7 +69,7 @@ def fresh_mutants(seed: int) -> Iterator[tuple[str, Mutant, Scenario]]:
 
 
 def alarms(bench: Bench) -> None:
-    """Count the schedules in which a sound node violates a guarantee."""
+    """Count false alarms, which are schedules in which a correct node violates a guarantee."""
     count, total = bench.scale.sound_schedules, 0
     for name in SOUND:
         began = time.process_time()
@@ -83,7 +83,7 @@ def alarms(bench: Bench) -> None:
 
 
 def seconds_to_find(scenario: Scenario, seed: int, limit: float) -> float | None:
-    """Return the processor time until the search sees a bug; None: not within `limit`."""
+    """Return the CPU seconds until the search finds a violation, or None after `limit` seconds."""
     plan = RandomSchedules(scenario, seed)
     survey.cache_clear()
     began = time.process_time()

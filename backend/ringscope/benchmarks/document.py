@@ -1,8 +1,9 @@
-"""Inserts results into a document, so that its tables and plots are those of one real run.
+"""Insert benchmark results into a Markdown document, so that it shows one real measurement.
 
-`ringscope bench --document FILE` replaces the text between `<!-- figures -->` or `<!-- machine -->`
-and the next `<!-- end -->`, and draws the plots beside the document.  `python -m
-ringscope.benchmarks.document RESULTS.json FILE` does it with what `--json` has printed.
+`ringscope bench --document FILE` replaces the text between `<!-- figures -->`, `<!-- machine -->`
+or `<!-- versus -->` and the next `<!-- end -->`. It also writes the plots to the document's folder.
+To use the saved output of `--json` instead, run `python -m ringscope.benchmarks.document
+RESULTS.json FILE`.
 """
 
 import re
@@ -30,7 +31,14 @@ NEEDED = (
 
 
 class Headline(NamedTuple):
-    """A row of the table: the names of its figures."""
+    """A row of the results table. Each field is the name of a measurement, or "" for no value.
+
+    Attributes:
+        warm: Ringscope in a process that is already running.
+        command: Ringscope as a whole command, including start-up.
+        reference: The course's C++ program.
+        ratio: How many times as fast as the C++ program Ringscope is.
+    """
 
     warm: str = ""
     command: str = ""
@@ -39,7 +47,7 @@ class Headline(NamedTuple):
 
 
 _COLUMNS = ("work", "warm", "whole command", "C++ process", "times as fast as C++")
-#: The figures that matter to users, in their words; `ringscope bench` prints all others.
+#: The rows of the table, by label. They show the measurements that matter most to users.
 HEADLINES = {
     **{
         f"run of {peers} peers": Headline(
@@ -80,12 +88,12 @@ HEADLINES = {
 
 
 def has_marks(text: str) -> bool:
-    """Return whether a document has a place for results."""
+    """Return whether a document has a block for results, such as `<!-- figures -->`."""
     return bool(_BLOCK.search(text))
 
 
 def rewritten(text: str, results: BenchmarkResults) -> str:
-    """Return the document `text` with the tables of these results."""
+    """Return the document `text` with its marked blocks replaced by these results."""
 
     def renew(block: re.Match[str]) -> str:
         new = _WRITERS[block[2]](results)
@@ -95,7 +103,7 @@ def rewritten(text: str, results: BenchmarkResults) -> str:
 
 
 def _figures(results: BenchmarkResults) -> str:
-    """The headlines, and every other figure that misses its target: no weak spot is left out."""
+    """Return the Markdown table of `HEADLINES`, plus every measurement that misses its target."""
     shown = {name for row in HEADLINES.values() for name in row}
     missed = [one.name for one in results.figures if one.met is False and one.name not in shown]
     headlines = HEADLINES | {f"`{name}`": Headline(name) for name in missed}
@@ -103,7 +111,10 @@ def _figures(results: BenchmarkResults) -> str:
 
 
 def _versus(results: BenchmarkResults) -> str:
-    """The ratios to C++ with their origin; empty without a reference, so that the old ones stay."""
+    """Return a description of the machine, and a table of the speed relative to the C++ program.
+
+    Returns "" if the C++ program was not measured, so that the document keeps its old table.
+    """
     if not _has_ratios(results):
         return ""
     headlines = {words: Headline(row.ratio) for words, row in HEADLINES.items() if row.ratio}
@@ -126,7 +137,7 @@ def _table(
 
 
 def _cell(one: Measurement | None) -> str:
-    """The median and its range."""
+    """Format a measurement as its median and, if it was repeated, its range."""
     if one is None:
         return "not measured"
     unit = "" if one.unit == "times" else f" {one.unit}"
@@ -154,7 +165,10 @@ _DOTTED = {"color": _GREY, "dash": "dot", "width": 1.5}
 
 
 def growth(results: BenchmarkResults) -> go.Figure | None:
-    """Draw the time of a tick against the size of the group, and what N² would be."""
+    """Plot the time per tick against the number of peers, or return None if data is lacking.
+
+    A dotted line shows quadratic growth for comparison.
+    """
     default = _by_peers(results, r"membership\.(\d+)\.default")
     large = sorted(peers for peers in default if peers >= 100)
     if len(large) < 2:
@@ -171,7 +185,7 @@ def growth(results: BenchmarkResults) -> go.Figure | None:
 
 
 def memory(results: BenchmarkResults) -> go.Figure | None:
-    """Draw what a group needs in memory against its size."""
+    """Plot the peak memory against the number of peers, or return None if data is lacking."""
     points = _by_peers(results, r"membership\.(\d+)\.memory")
     if len(points) < 2:
         return None
@@ -180,7 +194,7 @@ def memory(results: BenchmarkResults) -> go.Figure | None:
 
 
 def ratios(results: BenchmarkResults) -> go.Figure | None:
-    """Plot the speed relative to the reference."""
+    """Plot the speed relative to the course's C++ program, or return None if data is lacking."""
     found = {name: one for one in results.figures if (name := one.name).startswith("ratio.")}
     if not found:
         return None
@@ -198,7 +212,7 @@ def ratios(results: BenchmarkResults) -> go.Figure | None:
     return plot.update_yaxes(type="category", autorange="reversed")
 
 
-#: Every plot by the name of its file; None where there are too few figures for it.
+#: The function that creates each plot, by file name. It returns None if there is too little data.
 PLOTS: dict[str, Callable[[BenchmarkResults], go.Figure | None]] = {
     "performance-growth": growth,
     "performance-memory": memory,
@@ -212,7 +226,7 @@ def _by_peers(results: BenchmarkResults, pattern: str) -> dict[int, Measurement]
 
 
 def _points(name: str, points: dict[int, Measurement], colour: str, symbol: str) -> go.Scatter:
-    """Points at the medians, with bars from the lowest to the highest value."""
+    """Return a trace of the medians, with error bars from the lowest to the highest value."""
     marker = {"color": colour, "size": 8, "symbol": symbol}
     x, y = list(points), [one.median for one in points.values()]
     look = {"mode": "markers+lines", "marker": marker, "line": {"width": 1}}
@@ -226,7 +240,7 @@ def _spread(figures: Mapping[Any, Measurement]) -> dict[str, Any]:
 
 
 def _plot(title: str, axes: tuple[str, str], *traces: go.Scatter) -> go.Figure:
-    """The background is light and opaque, so that a document may be read in the dark, too."""
+    """Return a log-log plot. Its opaque, light background keeps it readable in dark mode."""
     legend = {"orientation": "h", "y": 1.1, "x": 1, "xanchor": "right"}
     plot = go.Figure(traces)
     plot.update_layout(template="plotly_white", title=title, legend=legend, width=760, height=440)
@@ -240,10 +254,10 @@ _DRAW = """figure => Plotly.toImage(JSON.parse(figure), {format: 'svg', width: 7
 
 
 def draw(results: BenchmarkResults, folder: Path) -> list[Path]:
-    """Write all plots for which there are figures; return the files.
+    """Write each plot for which there is enough data to `folder`, and return the paths.
 
-    They are SVG if there is a browser to draw them in, which saves plotly's own exporter, a package
-    that nothing else needs; otherwise HTML pages.
+    The files are SVG if a browser is available to render them, and HTML otherwise. Using the
+    browser avoids a dependency on Plotly's export package.
     """
     folder.mkdir(parents=True, exist_ok=True)
     drawn = {folder / name: plot(results) for name, plot in PLOTS.items()}
@@ -266,13 +280,13 @@ def draw(results: BenchmarkResults, folder: Path) -> list[Path]:
 
 
 def renew(document: Path, results: BenchmarkResults) -> None:
-    """Rewrite the document and draw the plots beside it."""
+    """Update the result tables in `document`, and write the plots to the same folder."""
     document.write_text(rewritten(document.read_text("utf-8"), results), encoding="utf-8")
     draw(results, document.parent)
 
 
 def main(results_file: str, document: str) -> None:
-    """Renew the document from a file of results."""
+    """Update a document and its plots from the saved output of `ringscope bench --json`."""
     results = msgspec.json.decode(Path(results_file).read_bytes(), type=BenchmarkResults)
     renew(Path(document), results)
 

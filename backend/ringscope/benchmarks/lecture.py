@@ -1,4 +1,7 @@
-"""A lecture: a real browser presents a question, and simulated phones at one address answer it."""
+"""Benchmark a lecture, in which a real browser presents a question and simulated phones answer.
+
+All phones connect from the same IP address.
+"""
 
 import json
 import random
@@ -23,12 +26,16 @@ from ringscope.benchmarks.measure import Bench
 
 _TOKEN = "bench"
 _MAX_PRESSES = 50
-#: The longest pause of the page after a new question, in seconds.
+#: The maximum time that a phone's page waits before it polls again after a new question, in
+#: seconds.
 _MAX_PAUSE = 3.0
 
 
 class SimulatedPhone:
-    """Sends the requests of the page at `url`, each over a new connection, as a proxy does."""
+    """Sends the same requests as a student's phone that has opened the lecture's join `url`.
+
+    Each request uses a new connection, as it would behind a proxy.
+    """
 
     def __init__(self, url: str, number: int) -> None:
         self._url = url.replace("/join/", "/api/lectures/") + "/ballot"
@@ -38,7 +45,7 @@ class SimulatedPhone:
         self._ballot = json.loads(ask(self._url, None, self._headers))
 
     def wait_for_question(self, revealed: bool) -> None:
-        """Return when the phone shows a question, or its answer."""
+        """Block until the phone has a question or, if `revealed` is true, its correct answer."""
         if revealed:
             time.sleep(random.uniform(0, _MAX_PAUSE))
         while not (poll := self._ballot["poll"]) or (revealed and poll["right"] is None):
@@ -46,19 +53,23 @@ class SimulatedPhone:
             self._ballot = json.loads(ask(url, None, self._headers))
 
     def vote(self) -> None:
-        """Answer the question."""
+        """Answer the current question with a random choice."""
         poll = self._ballot["poll"]
         choice = random.randrange(len(poll["choices"]))
         ask(self._url, {"poll": poll["number"], "choice": choice}, self._headers)
 
 
 def lecture(bench: Bench) -> None:
-    """Measure a lecture on a server with a token, which the phones do not have."""
+    """Measure vote latency, lost votes and the presenter's frame rate during a lecture.
+
+    The server requires a token, which the presenter has and the phones do not.
+    """
     check_built()
     folder = bench.folder("lecture")
     (folder / "token").write_text(_TOKEN)
     with (
-        ThreadPoolExecutor(2 * bench.scale.phones) as pool,  # ends last: phones wait for the server
+        # The pool must close last, because its threads wait until the server stops.
+        ThreadPoolExecutor(2 * bench.scale.phones) as pool,
         browsing() as browser,
         serving(folder / "instance", "--token-file", str(folder / "token")) as address,
     ):
@@ -66,7 +77,10 @@ def lecture(bench: Bench) -> None:
 
 
 def press_until(wall: Any, selector: str) -> None:
-    """Press the key of a clicker until the presenting page has such an element."""
+    """Press PageDown on the presenter's page `wall` until an element matches `selector`.
+
+    Raises `CannotMeasureError` if no such element appears.
+    """
     for _ in range(_MAX_PRESSES):
         wall.wait_for_selector(".story:not(.moving)")
         if wall.locator(selector).count():
@@ -85,7 +99,7 @@ def _hold(bench: Bench, pool: ThreadPoolExecutor, wall: Any, address: str) -> No
     waiting: list[Future[None]] = []
 
     def attend(phone: SimulatedPhone) -> float | None:
-        """Return the milliseconds of its vote; None: it failed, and is missing in the count."""
+        """Wait for the question and vote. Return the vote's latency in ms, or None if it failed."""
         phone.wait_for_question(revealed=False)
         waiting.append(pool.submit(phone.wait_for_question, revealed=True))
         time.sleep(random.uniform(0, seconds))
@@ -98,7 +112,8 @@ def _hold(bench: Bench, pool: ThreadPoolExecutor, wall: Any, address: str) -> No
     frames = [frame_rates(wall, seconds / 3)[0] for _ in range(3)]
     waited = [one for one in votes if one is not None]
     wall.keyboard.press("PageDown")
-    wall.wait_for_function("() => document.querySelector('.quiz .right')")  # the run plays first
+    # The page plays the run before it reveals the answer.
+    wall.wait_for_function("() => document.querySelector('.quiz .right')")
     began = bench.clock()
     for phone in waiting:
         phone.result()

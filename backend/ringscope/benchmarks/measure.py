@@ -1,4 +1,4 @@
-"""What every benchmark gets and reports: medians with their range, and targets."""
+"""The types that all benchmarks use to report measurements, and the performance targets."""
 
 import gc
 import time
@@ -12,12 +12,12 @@ import msgspec
 
 from ringscope.benchmarks.reference import Reference
 
-#: The targets of the project, by the name of the figure and in its unit.
+#: The performance targets, by the name of the measurement and in its unit.
 AT_LEAST = {
     "ratio.scenario.10": 4,
     "ratio.scenario.100": 30,
     "ratio.scenario.160": 42,
-    "ratio.store.9000": 0.6,  # a create takes two rounds of messages, the reference's takes one
+    "ratio.store.9000": 0.6,  # Our create needs two rounds of messages, the reference's one.
     "ratio.campaign": 3,
     "store.linear": 0.8,
     "node.store": 10_000,
@@ -50,9 +50,20 @@ AT_MOST = {
 
 @dataclass(frozen=True, slots=True)
 class Scale:
-    """How much is measured.
+    """The problem sizes and repetition counts of the benchmarks.
 
-    repeats: of quick benchmarks; turns: against the reference; waits: turns of whole commands.
+    Attributes:
+        repeats: The number of samples of a quick benchmark.
+        turns: The number of samples in a comparison with the course's C++ program.
+        versus: The cluster sizes for that comparison.
+        groups: The cluster sizes for the membership benchmark.
+        huge: An extra cluster size that is measured if memory allows, or 0 for none.
+        drawn: The cluster sizes for the benchmarks of frames and seeking.
+        seconds: The duration of each benchmark with live clients.
+        triad: The size in bytes of each of the three arrays that measure memory bandwidth.
+        waits: The number of samples of each whole command.
+        bugs: The number of planted bugs to search for, or None for all.
+        mutant_seed: The seed that selects the mutants, or None for a new seed each time.
     """
 
     repeats: int = 7
@@ -66,7 +77,7 @@ class Scale:
     operations: tuple[int, ...] = (10_000, 1_000_000)
     campaign: int = 1_000
     seeds: int = 20
-    schedules: int = 140  # ten of each class of faults
+    schedules: int = 140  # Ten for each class of faults.
     drawn: tuple[int, ...] = (10, 1_000)
     viewers: int = 50
     phones: int = 200
@@ -74,18 +85,19 @@ class Scale:
     seconds: float = 10.0
     page_peers: int = 1_000
     profiled: tuple[int, ...] = (10, 100, 1_000)
-    triad: int = 256 * 2**20  # bytes of each of three arrays
+    triad: int = 256 * 2**20
     waits: int = 3
-    bugs: int | None = None  # how many of the planted ones; None: all
+    bugs: int | None = None
     bug_seconds: float = 20.0
     mutants: int = 40
     mutant_seconds: float = 5.0
-    mutant_seed: int | None = None  # None: a new one each time
+    mutant_seed: int | None = None
     sound_schedules: int = 5_000
 
 
 FULL = Scale()
-#: For the manual: fewer samples, and without the two largest sizes, so that it takes a few minutes.
+#: The scale for the manual. It has fewer samples and omits the two largest sizes, so that it takes
+#: only a few minutes.
 DOCUMENTED = Scale(repeats=3, turns=3, huge=0, operations=(10_000, 100_000))
 QUICK = Scale(
     repeats=3, turns=2, versus=(10, 100), groups=(10, 100, 300, 1_000), huge=0, whole_run=200,
@@ -96,9 +108,10 @@ QUICK = Scale(
 
 
 class Measurement(msgspec.Struct, frozen=True):
-    """One measured quantity: median, lowest and highest value of `repeats`.
+    """The median, lowest and highest value of `repeats` samples of one quantity.
 
-    target, met: None if there is no target.
+    `target` is a text such as "at least 30", and `met` says whether the median meets it. Both are
+    None if there is no target.
     """
 
     name: str
@@ -113,14 +126,17 @@ class Measurement(msgspec.Struct, frozen=True):
 
 
 class Missing(msgspec.Struct, frozen=True):
-    """What was not measured, and why."""
+    """The name of a skipped or failed measurement, and the reason."""
 
     name: str
     why: str
 
 
 class Machine(msgspec.Struct, frozen=True):
-    """The machine of the measurement.  memory: in GB; compiled: whether the kernels were."""
+    """The machine on which the benchmarks ran.
+
+    `memory` is in GB. `compiled` says whether the simulation's inner loops ran as machine code.
+    """
 
     cores: int
     memory: float
@@ -132,7 +148,13 @@ class Machine(msgspec.Struct, frozen=True):
 
 
 class BenchmarkResults(msgspec.Struct, frozen=True):
-    """Everything one call measured.  A ratio above 1 means that Ringscope is faster."""
+    """The results of one run of the benchmark suite.
+
+    Attributes:
+        ratios: The speed relative to the course's C++ program. Above 1, Ringscope is faster.
+        quick: Whether reduced sizes were used, which makes the results less reliable.
+        ringscope: The version of Ringscope.
+    """
 
     ratios: dict[str, float]
     figures: list[Measurement]
@@ -144,12 +166,13 @@ class BenchmarkResults(msgspec.Struct, frozen=True):
 
 @dataclass(slots=True)
 class Bench:
-    """Passed to a benchmark, which reports its results to it.
+    """Gives a benchmark its settings, and collects its results.
 
-    reference: the course's program, if there is one; reference_9000: the same, built for 9,000
-    creates.
-    clock: returns seconds since some fixed moment.
-    other: the `ringscope` of another installation, if one is to be compared.
+    Attributes:
+        reference: The course's C++ program, if it is available.
+        reference_9000: The same program, built to perform 9,000 creates.
+        clock: Returns the seconds since an arbitrary fixed moment.
+        other: The `ringscope` command of another installation to compare with, if any.
     """
 
     scale: Scale
@@ -162,11 +185,15 @@ class Bench:
     other: Path | None = None
 
     def add(self, name: str, unit: str, values: Sequence[float], note: str = "") -> None:
-        """Report a measurement; `values`: at least one, measured one after the other."""
+        """Record a measurement from its samples. `values` must not be empty."""
         self.figures.append(figure(name, unit, values, note))
 
     def add_sides(self, name: str, unit: str, sides: Sequence[Sequence[float]], note: str) -> None:
-        """Report our values and, if there are two sides, those of the `other` and the ratios."""
+        """Record a measurement of this installation and, if given, of the one it is compared with.
+
+        `sides` has our samples, optionally followed by the other installation's. In that case the
+        ratios are recorded too, and a ratio above 1 means that ours is faster.
+        """
         self.add(name, unit, sides[0], note)
         for theirs in sides[1:]:
             self.add(f"other.{name}", unit, theirs, "the other installation")
@@ -175,11 +202,11 @@ class Bench:
             self.add(f"against.{name.removeprefix('wait.')}", "times", ratios, note)
 
     def miss(self, name: str, why: str) -> None:
-        """Report what cannot be measured, and why."""
+        """Record that the measurement `name` could not be taken, and why."""
         self.missing.append(Missing(name, why))
 
     def folder(self, name: str) -> Path:
-        """Return an empty folder of that name for scratch files."""
+        """Create and return a new scratch folder called `name`."""
         folder = self.scratch / name
         folder.mkdir(parents=True)
         return folder
@@ -191,12 +218,15 @@ class Bench:
         return self.clock() - began
 
     def times(self, work: Callable[[], object], repeats: int) -> list[float]:
-        """Return the seconds of each of `repeats` calls."""
+        """Call `work` `repeats` times, and return the duration of each call in seconds."""
         return [self.time(work) for _ in range(repeats)]
 
 
 def in_turns(sides: Sequence[Callable[[], float]], turns: int) -> list[list[float]]:
-    """Return by side the values of so many calls; the side that begins a turn changes."""
+    """Call each function in `sides` `turns` times, and return a list of results for each function.
+
+    The calls are interleaved, and their order is reversed in every other turn to avoid bias.
+    """
     values: list[list[float]] = [[] for _ in sides]
     for turn in range(turns):
         for side, found in [*zip(sides, values, strict=True)][:: -1 if turn % 2 else 1]:
@@ -205,7 +235,7 @@ def in_turns(sides: Sequence[Callable[[], float]], turns: int) -> list[list[floa
 
 
 def figure(name: str, unit: str, values: Sequence[float], note: str = "") -> Measurement:
-    """Summarise `values`, rounded to four digits."""
+    """Summarise samples as a `Measurement` with four significant digits, and check its target."""
     middle, low, high = (float(f"{f(values):.4g}") for f in (median, min, max))
     target, met = None, None
     if name in AT_LEAST:
@@ -216,13 +246,16 @@ def figure(name: str, unit: str, values: Sequence[float], note: str = "") -> Mea
 
 
 def number(value: float, digits: int = 4) -> str:
-    """Return `value` with thousands separators and no more digits than are meaningful."""
+    """Format `value` with `digits` significant digits, or, if it is large, in full as in 12,345."""
     return f"{value:,.0f}" if abs(value) >= 10 ** (digits - 1) else f"{value:.{digits}g}"
 
 
 @contextmanager
 def nothing_collected() -> Iterator[None]:
-    """Return a context in which Python's garbage collector skips what earlier benchmarks left."""
+    """Make the garbage collector ignore all existing objects during the `with` block.
+
+    This keeps the objects left by earlier benchmarks from slowing down the current one.
+    """
     gc.collect()
     gc.freeze()
     try:

@@ -1,15 +1,19 @@
-"""Time and memory of a tick of a settled cluster, membership only, by its size.
+"""Measure the time and memory of a membership tick for clusters of different sizes.
 
-Each cluster is timed in a process of its own, which also measures its memory.
+The clusters are *settled*: every peer already has a complete member list. Each cluster is measured
+in its own process, so that its peak memory can be read.
 
-**Lower bound by memory bandwidth.**  Full-table gossip moves rows.  Per tick each of N peers must
-at least read and write its row of heartbeats and its row of the ticks in which they last grew (4
-rows), write the row that it sends (1), and read the row of each message it receives (`fanout` on
-average), at two bytes a cell.  A peer's own rows stay in the nearest cache meanwhile; rows of other
-peers come from memory once the cluster is too large for the caches.  Computation, and anything that
-grows with N only, is not counted.  The bound is that many bytes at the best speed at which all
-cores together moved bytes in a triad, a = b + s * c, counted as STREAM counts: two read, one
-written.
+The time is also compared with a lower bound from memory bandwidth. Gossip sends whole tables, which
+have a row of N two-byte cells for each of the N peers. In every tick, each peer must:
+
+1. Read and write its row of heartbeats and its row of update times (4 rows).
+2. Write the row that it sends (1 row).
+3. Read the row of each message that it receives (`fanout` rows on average).
+
+A peer's own rows stay in the cache during its turn. Other peers' rows come from memory once the
+cluster outgrows the caches. Computation, and work that is linear in N, is not counted. The bound is
+the time to move these bytes at the best speed that all cores reach in a triad, a = b + s * c. As in
+the STREAM benchmark, a triad counts as two reads and one write.
 """
 
 import os
@@ -36,18 +40,20 @@ from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.member_lists import memory_needed
 
 DEFAULT_FANOUT = 3
-#: Ticks that the settled cluster seems to have run.
+#: The tick at which a settled cluster starts.
 _START = 100
 _WARM_UP_TICKS = 3
-#: Least duration of a sample in seconds, or one tick.
+#: The target duration of a sample, in seconds. A sample has at least one tick.
 _SAMPLE_SECONDS = 0.05
 
 
 class Settled(NamedTuple):
-    """A settled cluster.
+    """The measurements of a settled cluster, which is one whose member lists are all complete.
 
-    seconds: per tick, for each sample; memory: bytes needed for it; suspicions: events of
-    suspecting or removing a member, of which there should be none.
+    Attributes:
+        seconds: The time per tick in each sample.
+        memory: The peak memory of the cluster, in bytes.
+        suspicions: The number of events that suspect or remove a member. It should be 0.
     """
 
     peers: int
@@ -58,12 +64,15 @@ class Settled(NamedTuple):
 
 
 def membership(bench: Bench) -> None:
-    """Measure every size at the default fan-out and at 1; growth, memory and bandwidth."""
+    """Measure the time per tick for each cluster size, at the default fan-out and at fan-out 1.
+
+    This also reports memory use, how the time grows with size, and the bandwidth bound.
+    """
     settled = []
     for peers in bench.scale.groups:
         settled.append(_point(bench, peers, DEFAULT_FANOUT, bench.scale.repeats))
         _point(bench, peers, 1, bench.scale.repeats)
-    if peers := bench.scale.huge:  # not every machine has the memory for it
+    if peers := bench.scale.huge:  # Not every machine has enough memory for this size.
         needed, free = memory_needed(peers, 20_000) * 5 / 4, free_memory()
         if needed <= free:
             _point(bench, peers, DEFAULT_FANOUT, 2)
@@ -71,7 +80,8 @@ def membership(bench: Bench) -> None:
             why = f"needs {needed / 1e9:.1f} GB of memory; {free / 1e9:.1f} are free"
             bench.miss(f"membership.{peers}.default", why)
     points = [one for one in settled if one is not None]
-    _growth(bench, [one for one in points if one.peers >= 100])  # there the rows decide
+    # From 100 peers on, moving the table rows dominates the time.
+    _growth(bench, [one for one in points if one.peers >= 100])
     if points:
         _bound(bench, points[-1])
 
@@ -93,7 +103,7 @@ def _point(bench: Bench, peers: int, fanout: int, samples: int) -> Settled | Non
 
 
 def _growth(bench: Bench, points: list[Settled]) -> None:
-    """Fit how the cost of a tick grows with N: the slope in a plot of logarithms."""
+    """Report the exponent with which the time per tick grows with size, from a log-log fit."""
     if len(points) < 2:
         bench.miss("membership.growth", "needs at least two sizes of 100 peers and more")
         return
@@ -107,7 +117,7 @@ def _growth(bench: Bench, points: list[Settled]) -> None:
 
 
 def _bound(bench: Bench, point: Settled) -> None:
-    """Compare the largest group with the time that moving its rows must take."""
+    """Report the time per tick as a multiple of the minimum that memory bandwidth allows."""
     if not COMPILED:
         bench.miss("memory.bandwidth", "without a compiler it would be Python's speed")
         return
@@ -122,7 +132,7 @@ def _bound(bench: Bench, point: Settled) -> None:
 
 
 def bytes_per_tick(peers: int, fanout: int) -> int:
-    """Return how many bytes the membership of a settled group must move in a tick."""
+    """Return the minimum number of bytes that gossip reads and writes in one tick."""
     return (5 + fanout) * peers * peers * 2
 
 
@@ -136,7 +146,10 @@ def _triad(
 
 
 def bandwidth(bench: Bench, size: int) -> list[float]:
-    """Return the bytes per second of some triads over arrays of `size` bytes, on all cores."""
+    """Measure the memory bandwidth of all cores together, and return samples in bytes per second.
+
+    Each sample computes a = b + s * c (the STREAM triad) on arrays of `size` bytes.
+    """
     cells, cores = size // 8, os.cpu_count() or 1
     target, one, other = (np.full(cells, value, np.float64) for value in (0.0, 1.0, 2.0))
     edges = [cells * part // cores for part in range(cores + 1)]
@@ -159,7 +172,7 @@ def bandwidth(bench: Bench, size: int) -> list[float]:
 
 
 def in_a_process(peers: int, fanout: int, samples: int) -> Settled | None:
-    """Measure in a process of its own; None if it fails."""
+    """Run `measure_settled` in a new process. Return None if that process dies."""
     with ProcessPool(1) as process:
         try:
             settled: Settled = process.submit(measure_settled, peers, fanout, samples).result()
@@ -171,8 +184,8 @@ def in_a_process(peers: int, fanout: int, samples: int) -> Settled | None:
 def measure_settled(
     peers: int, fanout: int, samples: int, clock: Callable[[], float] = time.perf_counter
 ) -> Settled:
-    """Time the ticks of a settled group."""
-    _steps(settled_cluster(min(peers, 64), fanout), _WARM_UP_TICKS)  # compiles or loads the kernels
+    """Measure the time per tick and the peak memory of a cluster with complete member lists."""
+    _steps(settled_cluster(min(peers, 64), fanout), _WARM_UP_TICKS)  # Compile or load the kernels.
     before = peak_memory()
     cluster = settled_cluster(peers, fanout)
     suspicions = _steps(cluster, _WARM_UP_TICKS - 1)
@@ -188,11 +201,10 @@ def measure_settled(
 
 
 def settled_cluster(peers: int, fanout: int) -> Cluster:
-    """Return a cluster in which all member lists are complete; joining would take long.
+    """Return a cluster whose member lists are already complete, which skips the slow join phase.
 
-    T_FAIL is so long that with a fan-out of 1 no peer is suspected in the largest cluster either:
-    gossip takes about log2 N + ln N ticks to reach everyone, and a cluster with false suspicions is
-    not settled.
+    Gossip needs about log2 N + ln N ticks to reach everyone. T_FAIL is set high enough that no peer
+    is falsely suspected, even in the largest cluster with a fan-out of 1.
     """
     text = (
         f"MAX_NNB: {peers}\nSTARTS_PER_TICK: {peers}\nFANOUT: {fanout}\n"
@@ -205,28 +217,29 @@ def settled_cluster(peers: int, fanout: int) -> Cluster:
 
 
 def _steps(cluster: Cluster, ticks: int) -> int:
+    """Advance the cluster, and return the number of events that suspect or remove a member."""
     events = (event for _ in range(ticks) for event in cluster.step())
     return sum(isinstance(event, MembersSuspected | MembersRemoved) for event in events)
 
 
 def peak_memory() -> int:
-    """Return the largest memory use of this process so far, in bytes.
+    """Return the peak resident memory of this process so far, in bytes.
 
-    Linux resets it for each program; `getrusage` would start from the value of the parent process.
+    On Linux this reads /proc, because `getrusage` would include the parent process's peak.
     """
     kilobytes = _field("/proc/self/status", "VmHWM")
-    peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss  # in bytes on a Mac
+    peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss  # On macOS, this is in bytes.
     return peak if kilobytes is None else kilobytes * 1024
 
 
 def free_memory() -> int:
-    """Return the bytes available without swapping; half of all memory if unknown."""
+    """Return the bytes of memory available without swapping, or half of the total if unknown."""
     kilobytes = _field("/proc/meminfo", "MemAvailable")
     return total_memory() // 2 if kilobytes is None else kilobytes * 1024
 
 
 def total_memory() -> int:
-    """Return the bytes of memory of this machine."""
+    """Return the physical memory of this machine, in bytes."""
     return os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
 
 

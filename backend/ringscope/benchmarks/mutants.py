@@ -1,23 +1,27 @@
-"""Mutants of a node: its code with one small edit, such as a programmer's slip.
+"""Generate mutants of a node, which are copies of its code with one small mistake each.
 
-Nobody has chosen them, so a search cannot have been tuned on them.  Some are harmless.
+Mutants are generated mechanically, so the failure search cannot have been tuned to find them. Some
+mutants are harmless.
 """
 
 import ast
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-#: The signs that a comparison gets in place of its own.
+#: The operators that can replace each comparison operator.
 _FLIPS: Mapping[type[ast.cmpop], Sequence[str]] = {
     ast.Lt: ("<=", ">"), ast.LtE: ("<", ">="), ast.Gt: (">=", "<"), ast.GtE: (">", "<="),
     ast.Eq: ("!=", ">=", "<="), ast.NotEq: ("==",), ast.In: ("not in",), ast.NotIn: ("in",),
 }  # fmt: skip
-#: Methods that judge or draw a protocol, and are no part of it.
+#: Name prefixes of the methods that check or display a protocol. They are not mutated.
 _SPARED = "invariant", "eventually", "always_eventually", "_look_"
 
 
 class Mutant(NamedTuple):
-    """The `source` of a node with one `kind` of edit in `line`; all lines keep their numbers."""
+    """A node's `source` after one edit, with the `kind` of edit and its `line` number.
+
+    All lines have the same numbers as in the original.
+    """
 
     kind: str
     line: int
@@ -26,7 +30,7 @@ class Mutant(NamedTuple):
 
 def mutants_of(source: str) -> Iterator[Mutant]:
     """Yield every mutant of the classes in `source` that derive from `Node`."""
-    lines = [line.encode() for line in source.splitlines(keepends=True)]  # columns count bytes
+    lines = [line.encode() for line in source.splitlines(keepends=True)]  # AST columns count bytes.
     for method in _methods(ast.parse(source)):
         for kind, old, new in (edit for one in ast.walk(method) for edit in _edits(one, method)):
             first, last = old.lineno - 1, (old.end_lineno or old.lineno) - 1
@@ -45,7 +49,7 @@ def _methods(module: ast.Module) -> Iterator[ast.FunctionDef]:
 def _edits(
     node: ast.AST, method: ast.FunctionDef
 ) -> Iterator[tuple[str, ast.expr | ast.stmt, str]]:
-    """Yield the kind of each edit of `node`, the code that it replaces, and the new text."""
+    """Yield each possible mutation of an AST node as (kind, node to replace, new source text)."""
     show, is_start = ast.unparse, method.name == "start"
     match node:
         case ast.Compare(left=left, ops=[sign], comparators=[right]):

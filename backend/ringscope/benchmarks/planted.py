@@ -1,4 +1,4 @@
-"""Classic bugs of replication and of leases: small edits of sound nodes."""
+"""Classic replication and lease bugs, each defined as a small edit to a correct ("sound") node."""
 
 from typing import NamedTuple
 
@@ -8,7 +8,7 @@ from ringscope.scenario import Scenario
 from ringscope.scenario.with_node import scenario_of
 from ringscope.testcases import NODES_DIR
 
-#: The files of the sound nodes.
+#: The source file of each correct node, by name.
 SOUND = {"raft": NODES_DIR / "raft.py"} | {
     name: NODES_DIR / "benchmark" / f"{name}.py"
     for name in ("paxos", "abd", "lease", "backup", "vr", "snap", "reconf", "dynamo")
@@ -16,9 +16,12 @@ SOUND = {"raft": NODES_DIR / "raft.py"} | {
 
 
 class PlantedBug(NamedTuple):
-    """What is wrong, and the edits that make it so: each right text, and the wrong one.
+    """A known bug that can be inserted into the source of a correct node.
 
-    source: where a bug like it was published; empty for one of the textbooks.
+    Attributes:
+        what: A description of the bug.
+        edits: Maps each piece of correct code to its buggy replacement.
+        source: A URL where a similar bug was reported, or "" for a textbook bug.
     """
 
     what: str
@@ -26,7 +29,7 @@ class PlantedBug(NamedTuple):
     source: str = ""
 
 
-#: These two are harmless, but the bugs that have them cannot show without.
+#: The next two edits are harmless by themselves, but some bugs only show in combination with them.
 _NO_NO_OP = {
     "self.log.append((term, None))": "pass",
     "setdefault(peer, len(self.log) - 1)": "setdefault(peer, len(self.log))",
@@ -37,7 +40,7 @@ _FOLLOW = 'self.role, self.leader = "follower", sender'
 _OLD_VIEW = 'self.disk["view"] = self.disk["normal"]'
 _GITHUB = "https://github.com/"
 
-#: By name, whose first word is that of the sound node.
+#: The bugs by name. The first word of a name is the correct node that the bug is inserted into.
 BUGS = {
     "raft-figure-8": PlantedBug(
         "A leader commits entries of older terms by counting, and appends no no-op.",
@@ -211,7 +214,10 @@ BUGS = {
 
 
 def planted_source(name: str) -> str:
-    """Return the code of a sound node or of a bug; raises `ValueError` if an edit does not fit."""
+    """Return the source of the correct node `name`, or of the node with the planted bug `name`.
+
+    Raises `ValueError` if the code that a bug replaces does not occur exactly once.
+    """
     source = read_source(SOUND[name.partition("-")[0]])
     for right, wrong in BUGS[name].edits.items() if name not in SOUND else ():
         if source.count(right) != 1:
@@ -221,5 +227,5 @@ def planted_source(name: str) -> str:
 
 
 def planted_scenario(name: str) -> Scenario:
-    """Return the `SCENARIO` of a sound node or of a bug."""
+    """Return the scenario that runs the correct node `name`, or the node with the bug `name`."""
     return scenario_of(from_source(name, planted_source(name)))

@@ -1,7 +1,7 @@
-"""The reference: the course's C++ program, built by the user from the assignment.
+"""Run and rebuild the *reference*: the course's C++ program, which the user has built.
 
-It is called as `Application file.conf` and writes dbg.log, stats.log and msgcount.log to its
-working folder.  It may crash, hang or be another program.
+The program is called as `Application file.conf`, and writes dbg.log, stats.log and msgcount.log to
+its working folder. It may crash or hang, or the user may have named the wrong program.
 """
 
 import os
@@ -16,34 +16,39 @@ from functools import partial
 from pathlib import Path
 from threading import Event, Timer
 
-#: The creates of the course's driver, a constant of its source.
+#: The number of creates that the course's driver performs. It is a constant in the C++ source.
 INSERTS = 100
 _CONSTANT = re.compile(r"^([ \t]*#define[ \t]+NUMBER_OF_INSERTS[ \t]+)\d+", re.MULTILINE)
-#: Limit for compiling one file, in seconds.
+#: The timeout for one call of the compiler, in seconds.
 _COMPILING = 180
 
 
 class ReferenceFailedError(Exception):
-    """The reference failed; the text says how, in a sentence."""
+    """The course's C++ program could not be built or run. The message says why."""
 
 
 def conf(peers: int) -> str:
-    """Return create.conf for a group of this size, as both programs read it."""
+    """Return the text of create.conf for `peers` peers, for both Ringscope and the C++ program."""
     return f"MAX_NNB: {peers}\nCRUD_TEST: CREATE\n"
 
 
 @dataclass(frozen=True, slots=True)
 class Reference:
-    """A program, the number of creates it was built for, and the time limit of a run in seconds."""
+    """A build of the course's C++ program, to compare Ringscope's speed with.
+
+    Attributes:
+        inserts: The number of creates that it was compiled to perform.
+        patience: The timeout for one run, in seconds.
+    """
 
     program: Path
     inserts: int = INSERTS
     patience: float = 120.0
 
     def run(self, peers: int, folder: Path, clock: Callable[[], float]) -> float:
-        """Run create.conf with `peers` in `folder`; return the seconds of the whole process.
+        """Run the program on create.conf in `folder`, and return the process's duration in seconds.
 
-        Raises `ReferenceFailedError` if it crashes, hangs, or writes no log.
+        Raises `ReferenceFailedError` if the program crashes, hangs, or writes no log.
         """
         folder.mkdir(parents=True, exist_ok=True)
         (folder / "create.conf").write_text(conf(peers))
@@ -64,7 +69,7 @@ class Reference:
         return seconds
 
     def created(self, folder: Path) -> int:
-        """Return how many creates succeeded according to its log in `folder`."""
+        """Return the number of successful creates in the dbg.log in `folder`."""
         with open(folder / "dbg.log", encoding="utf-8", errors="replace") as log:
             return sum("coordinator: create success" in line for line in log)
 
@@ -83,9 +88,9 @@ class Reference:
 
         def stop() -> None:
             expired.set()
-            os.killpg(process.pid, signal.SIGKILL)  # including its child processes
+            os.killpg(process.pid, signal.SIGKILL)  # This also kills its child processes.
 
-        # a wait with a time limit polls, and would measure too much
+        # We use a timer because `wait` with a timeout polls, which would inflate the measured time.
         watchdog = Timer(self.patience, stop)
         watchdog.start()
         try:
@@ -104,7 +109,10 @@ class Reference:
 
 
 def recognise(program: Path, folder: Path, clock: Callable[[], float]) -> Reference:
-    """Check that `program` is the course's; raises `ReferenceFailedError` if not."""
+    """Check with a trial run in `folder` that `program` is the course's C++ program, and wrap it.
+
+    Raises `ReferenceFailedError` if it cannot run or logs no successful create.
+    """
     if not program.exists():
         raise ReferenceFailedError(f"{program} does not exist; name the Application you have built")
     if program.is_dir():
@@ -124,10 +132,10 @@ def recognise(program: Path, folder: Path, clock: Callable[[], float]) -> Refere
 
 
 def rebuild(program: Path, inserts: Sequence[int], folder: Path) -> list[Reference]:
-    """Build the program again with -O2 in `folder`, once for each number of `inserts`.
+    """Compile the course's program with -O2 in `folder`, once for each create count in `inserts`.
 
-    The sources are those beside the program that its Makefile names; they are not changed.  Raises
-    `ReferenceFailedError` if there are none, no compiler, or they do not match.
+    The sources are copied from the folder of `program`, as listed in its Makefile. Raises
+    `ReferenceFailedError` if there is no compiler, no suitable sources, or the build fails.
     """
     compiler = shutil.which("c++") or shutil.which("g++") or shutil.which("clang++")
     if compiler is None:

@@ -1,7 +1,8 @@
-"""The failure search, and users' nodes: schedules and ticks a second.
+"""Measure the speed of the failure search, and of nodes that are written in Python.
 
-The schedules are the usual ones: mostly ten peers, 200 ticks, 50 operations of contending clients,
-some random faults, every message of gossip and store, and all properties judged after every tick.
+The search uses its default schedules. Most have ten peers, 200 ticks, 50 operations by competing
+clients, and some random faults. Every gossip and store message is simulated, and all properties are
+checked.
 """
 
 import os
@@ -20,7 +21,7 @@ from ringscope.simulation.inputs import RunInputs
 
 
 def search(bench: Bench) -> None:
-    """Measure the search in one process and on all cores."""
+    """Measure how many schedules per second the failure search runs, on one core and on all."""
     count, repeats, cores = bench.scale.schedules, bench.scale.repeats, os.cpu_count() or 1
     sent = _messages(count)
     _searched(count, None)
@@ -29,14 +30,14 @@ def search(bench: Bench) -> None:
     bench.add("search", "schedule/s", [count / one for one in seconds], note)
     bench.add("search.messages", "message/s", [sent / one for one in seconds])
     with ProcessPool(cores) as pool:
-        _searched(20 * cores, pool)  # so that all have started
+        _searched(20 * cores, pool)  # Make sure that all workers have started.
         seconds = bench.times(partial(_searched, 4 * count, pool), repeats)
     rates = [4 * count / one for one in seconds]
     bench.add("search.cores", "schedule/s", rates, f"the same in {cores} processes")
 
 
 def nodes(bench: Bench) -> None:
-    """Measure the examples of users' nodes with ten peers: their own scenarios, and a search."""
+    """Measure the example Python nodes: ticks per second with ten peers, and the search speed."""
     count, repeats = bench.scale.schedules, range(bench.scale.repeats)
     for name in ("store", "raft", "gossip"):
         scenario = scenario_of(find_node(name)).with_(peers=10, ticks=700)
@@ -55,7 +56,7 @@ def _searched(count: int, executor: Executor | None, plan: RandomSchedules | Non
 
 
 def _messages(count: int) -> int:
-    """Return how many messages the peers of `count` schedules send."""
+    """Return the total number of messages that peers send in the first `count` schedules."""
     listener, plan = _Listener(), RandomSchedules(quiet_scenario())
     for number in range(count):
         schedule = plan.schedule(number)
@@ -64,7 +65,7 @@ def _messages(count: int) -> int:
 
 
 class _Listener:
-    """Counts the messages of all ticks."""
+    """Counts the messages that are sent in a run, including lost ones."""
 
     def __init__(self) -> None:
         self.sent = 0
@@ -76,7 +77,7 @@ class _Listener:
 
 
 def _processor_time(work: Callable[[], object]) -> float:
-    """Return the processor time of `work` in seconds, which does not depend on other processes."""
+    """Call `work`, and return the CPU time that this process spent on it, in seconds."""
     began = time.process_time()
     work()
     return time.process_time() - began

@@ -1,4 +1,7 @@
-"""The static site in Chromium: `python -m ringscope.benchmarks.site --help`."""
+"""Measure the static site in Chromium, or compare its results with those of a server.
+
+Run `python -m ringscope.benchmarks.site --help` for the options.
+"""
 
 import json
 import random
@@ -29,7 +32,8 @@ _ASK = """async ([path, body]) => {
   if (!answer.ok) throw new Error(`${path}: ${await answer.text()}`);
   return answer.text();
 }"""
-#: Plays the open run to its end; returns the milliseconds of that, and between two frames.
+#: JavaScript that resumes the open run until its end. It returns the total time and the gaps
+#: between frames, in milliseconds.
 _PLAY = """async ([run, last]) => {
   const began = performance.now(), gaps = [];
   await ringscope.fetch(`/api/runs/${run}/resume`, { method: "POST" });
@@ -45,7 +49,10 @@ _PLAY = """async ([run, last]) => {
 
 @contextmanager
 def static_host(site: Path) -> Iterator[tuple[str, list[str]]]:
-    """Serve `site` as a sub-folder; the values are its address and the paths asked for so far."""
+    """Serve the folder `site` over HTTP under a sub-path, during the `with` block.
+
+    Yields the site's URL, and a list to which each requested path is appended.
+    """
     asked: list[str] = []
 
     class Handler(SimpleHTTPRequestHandler):
@@ -54,7 +61,7 @@ def static_host(site: Path) -> Iterator[tuple[str, list[str]]]:
 
     class Host(ThreadingHTTPServer):
         def handle_error(self, *_: object) -> None:
-            """A page that is left closes its connections."""
+            """Ignore errors, because the browser drops its connections when it leaves a page."""
 
     with Host(("127.0.0.1", 0), partial(Handler, directory=site.parent)) as host:
         threading.Thread(target=host.serve_forever).start()
@@ -65,12 +72,18 @@ def static_host(site: Path) -> Iterator[tuple[str, list[str]]]:
 
 
 def ask_engine(page: Any, path: str, body: dict[str, Any] | None = None) -> str:
-    """Return the answer of the engine in `page` to a GET, or to a POST of `body`."""
+    """Send a REST request to the Ringscope that runs inside `page`, and return the response text.
+
+    The request is a POST if there is a `body`, and a GET otherwise.
+    """
     return str(page.evaluate(_ASK, [path, body]))
 
 
 def random_scenario(number: int) -> str:
-    """Return a group with a test of the course, random faults and contending clients."""
+    """Return the text of a scenario with a course test, random faults and competing clients.
+
+    `number` is the random seed.
+    """
     choose = random.Random(number).choice
     tests = ["SINGLE_FAILURE: 0", "SINGLE_FAILURE: 1", "CRUD_TEST: CREATE", "CRUD_TEST: DELETE"]
     text = (
@@ -84,7 +97,11 @@ def random_scenario(number: int) -> str:
 def differences(
     page: Any, server: Flask, text: str, topics: Sequence[str] = _COMPARED
 ) -> list[str]:
-    """Play a scenario in `page` and on `server`; return which of run id and `topics` differ."""
+    """Run the scenario `text` both in the browser and on `server`, and return what differs.
+
+    `topics` are the REST resources of the run to compare, such as "grade". The result lists those
+    that differ, and "run id" if the run ids differ.
+    """
 
     def answers(ask_one: Callable[..., str]) -> dict[str, str]:
         body = {"text": text, "tick": parse_scenario(text, "compared").ticks, "paused": True}

@@ -1,4 +1,7 @@
-"""All benchmarks.  To add one, write a function that takes a `Bench`, and a line in the table."""
+"""List and run all benchmarks.
+
+To add a benchmark, write a function that takes a `Bench`, and add it to `BENCHMARKS`.
+"""
 
 import os
 import platform
@@ -24,7 +27,7 @@ from ringscope.benchmarks.measure import DOCUMENTED, FULL, Bench, BenchmarkResul
 from ringscope.benchmarks.reference import Reference, ReferenceFailedError
 from ringscope.kernel import COMPILED
 
-#: Benchmarks by name in the order in which they run, each with its subject.
+#: The function and description of each benchmark, by name, in the order in which they run.
 BENCHMARKS: dict[str, tuple[Callable[[Bench], None], str]] = {
     "scenario": (whole_runs.scenario, "whole runs of create.conf"),
     "store": (whole_runs.store, "the store, against the reference's"),
@@ -62,9 +65,14 @@ def run_suite(
     announce: Callable[[str], object] = lambda about: None,
     other: Path | None = None,
 ) -> BenchmarkResults:
-    """Run the named benchmarks; `announce` is called with the subject of each before it runs.
+    """Run the named benchmarks. A benchmark that fails is reported as missing, and the rest go on.
 
-    other: the `ringscope` of another installation, with which waits, rewind and page compare.
+    Args:
+        reference: The course's C++ program to compare with, if any.
+        reference_9000: The same program, built to perform 9,000 creates.
+        announce: Called with the description of each benchmark before it starts.
+        other: The `ringscope` command of another installation. The benchmarks `waits`, `rewind` and
+            `page` compare with it.
     """
     with TemporaryDirectory(prefix="ringscope-bench-") as scratch:
         bench = Bench(scale, Path(scratch), reference, reference_9000, other=other)
@@ -127,7 +135,7 @@ def interpreter() -> str:
     Profile-guided and link-time optimisation make the store a fifth to a third faster.
     """
     version, arguments = platform.python_version(), sysconfig.get_config_var("CONFIG_ARGS")
-    if arguments is None:  # Windows does not tell
+    if arguments is None:  # Windows does not record the build flags.
         return version
     flags = {"PGO": "--enable-optimizations", "LTO": "--with-lto"}
     built = [name for name, flag in flags.items() if flag in arguments]

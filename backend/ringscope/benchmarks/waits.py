@@ -1,7 +1,8 @@
-"""What users wait for: whole commands, in turns with another installation or with the reference.
+"""Measure how long users wait for whole commands, including the start of Python.
 
-Processor time counts, that of child processes too, since it depends little on what else the machine
-does.  Only the comparison with the reference is by the clock, like all others with it.
+The commands can be compared with another installation, or with the course's C++ program. We measure
+CPU time, including child processes, because other load on the machine hardly affects it.
+Comparisons with the C++ program use wall-clock time instead, as in all other benchmarks.
 """
 
 import os
@@ -19,7 +20,10 @@ from ringscope.parallel.start import python_command
 
 
 class Wait(NamedTuple):
-    """What is waited for: the arguments of `ringscope`, or else a program for its Python."""
+    """A command to time: either `arguments` for `ringscope`, or the source of a Python `program`.
+
+    `note` describes the command in the results, and `exit_code` is the expected exit code.
+    """
 
     note: str
     arguments: str = ""
@@ -56,21 +60,22 @@ WAITS = {
     "large": Wait("run 1,000 peers", "run large.conf --no-recording"),
     "ticks": Wait("1,000 ticks of 1,000 peers, from Python", program=_TICKS),
 }
-#: A side that compiles its modules at each start would seem slower than it is.
+#: Compiles the bytecode in advance. Otherwise an installation might compile it at every start, and
+#: seem slower than it is.
 BYTECODE = Wait(
     "compile the modules",
     program="import compileall, ringscope; compileall.compile_dir(ringscope.__path__[0], quiet=2)",
 )
-#: Meets every kind of fault, so that no measured command compiles.
+#: Triggers every kind of fault once, so that no kernel is compiled during a measured command.
 WARM_UP = Wait("warm up", "hunt --schedules 16 --count --jobs 1")
 
 
 class WaitFailedError(Exception):
-    """A command ended in an unexpected way, so its time says nothing."""
+    """A timed command could not start or ended unexpectedly, so its time is meaningless."""
 
 
 class Installation(NamedTuple):
-    """How to call a Ringscope and its Python, and the folder in which they work."""
+    """A Ringscope installation to measure: its command, its Python, and a working folder."""
 
     name: str
     command: list[str]
@@ -78,7 +83,7 @@ class Installation(NamedTuple):
     folder: Path
 
     def seconds(self, wait: Wait) -> float:
-        """Return the processor time of a wait; raises `WaitFailedError`."""
+        """Run a command and return its CPU time in seconds. Raises `WaitFailedError` on failure."""
         words = [self.python, "-c", wait.program] if wait.program else self.command
         before = _time_of_children()
         try:
@@ -89,7 +94,7 @@ class Installation(NamedTuple):
             )  # fmt: skip
         except OSError as error:
             raise WaitFailedError(f"{words[0]} cannot be started: {error.strerror}") from None
-        # Python's own exit code for an exception is 1, too.
+        # An uncaught exception also exits with 1, so the exit code alone is not enough.
         if done.returncode != wait.exit_code or "Traceback (most recent" in done.stderr:
             said = (done.stderr.strip() or "it gave no reason").splitlines()[-1]
             raise WaitFailedError(f"{self.name} ended with exit code {done.returncode}: {said}")
@@ -102,13 +107,19 @@ def _time_of_children() -> float:
 
 
 def _environment() -> dict[str, str]:
-    """Without what our own start has set, and what would compile all modules every time."""
+    """Return the environment for timed commands.
+
+    It omits the thread limit that Ringscope sets at start-up, and allows bytecode to be cached.
+    """
     left_out = ("OPENBLAS_NUM_THREADS", "PYTHONDONTWRITEBYTECODE")
     return {name: value for name, value in os.environ.items() if name not in left_out}
 
 
 def waits(bench: Bench) -> None:
-    """Time every wait; a ratio above 1 means that this installation is the faster one."""
+    """Measure the CPU time of each command in `WAITS`.
+
+    If `bench` has another installation or the course's C++ program, compare with it too.
+    """
     ours = python_command("ringscope.cli")
     sides = [Installation("this installation", ours, sys.executable, bench.folder("waits"))]
     if other := bench.other:
@@ -132,7 +143,7 @@ def waits(bench: Bench) -> None:
 
 
 def _versus(bench: Bench, ours: Installation, reference: Reference, peers: int) -> None:
-    """Both programs as whole processes, at the work of `whole_runs.scenario`."""
+    """Compare `ringscope run create.conf` with the course's C++ program, as whole processes."""
     (ours.folder / "create.conf").write_text(f"{conf(peers)}FANOUT: 1\n")
     run = partial(ours.seconds, Wait("", "run create.conf --no-recording"))
     folder = bench.folder(f"waits-reference-{peers}")

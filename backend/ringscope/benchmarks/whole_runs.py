@@ -1,9 +1,9 @@
-"""Whole runs, the store, grading, start-up, and the time spent in each module.
+"""Benchmarks of whole runs, the store, grading, start-up, and the time spent in each module.
 
-The reference, if there is one, is timed as a whole process, as the course uses it; Ringscope in one
-process after warm-up, as campaigns and the server use it.  The start of Python is measured
-separately (`cold`).  Both write their logs to a folder of their own, and their runs alternate, so
-that a slow period of the machine affects both.
+The *reference* is the course's C++ program. It is timed as a whole process, because the course uses
+it that way. Ringscope is timed in a running process after a warm-up, as campaigns and the server
+use it. `cold` measures its start-up separately. Both programs write their logs to their own
+folders. Their runs alternate, so that a slow period of the machine affects both.
 """
 
 import cProfile
@@ -41,18 +41,21 @@ SEED = 425
 
 
 def create(peers: int, extra: str = "FANOUT: 1\n") -> Scenario:
-    """Return create.conf for `peers` peers; at fan-out 1, as the reference gossips."""
+    """Return the course's create.conf for `peers` peers, with the `extra` lines appended.
+
+    The default sets the gossip fan-out to 1, which is what the course's C++ program uses.
+    """
     return parse_scenario(conf(peers) + extra, "create")
 
 
 def _ours(bench: Bench, scenario: Scenario, folder: str) -> Callable[[], float]:
-    """Return a function that runs `scenario` with a new seed each time and returns the seconds."""
+    """Return a function that runs `scenario` with the next seed and returns the seconds taken."""
     place, seeds = bench.folder(folder), count(SEED)
     return lambda: bench.time(partial(write_run, scenario, next(seeds), place, recorded=False))
 
 
 def _reference_timer(bench: Bench, reference: Reference, peers: int) -> Callable[[], float]:
-    """Return a function that runs the reference and returns the seconds."""
+    """Return a function that runs the course's C++ program, and returns the time in seconds."""
     return partial(reference.run, peers, _log_of(bench, reference, peers), bench.clock)
 
 
@@ -61,7 +64,7 @@ def _log_of(bench: Bench, reference: Reference, peers: int) -> Path:
 
 
 def scenario(bench: Bench) -> None:
-    """Whole runs of create.conf: every tick, every log line, every message counted."""
+    """Time complete runs of create.conf for several cluster sizes, including writing the logs."""
     for peers in bench.scale.versus:
         _versus(bench, peers)
     ticks = bench.scale.ticks
@@ -78,7 +81,8 @@ def scenario(bench: Bench) -> None:
 def _versus(bench: Bench, peers: int) -> None:
     name = f"scenario.{peers}"
     ours = _ours(bench, create(peers), name)
-    turns = bench.scale.turns * (3 if peers <= 50 else 1)  # small ones take hundredths of a second
+    # Small runs are very short, so they need more samples.
+    turns = bench.scale.turns * (3 if peers <= 50 else 1)
     pairs: list[tuple[float, float]] = []
     ours()
     with nothing_collected():
@@ -97,12 +101,12 @@ def _versus(bench: Bench, peers: int) -> None:
 
 
 def store(bench: Bench) -> None:
-    """The store compared with the reference's: the cost of 9,000 creates beyond the first 100.
+    """Compare the creates per second of Ringscope's store and of the course's C++ program.
 
-    Both run create.conf with 10 peers, once with 100 creates and once with 9,000, all at one tick;
-    the difference is the cost of the operations, without start-up, gossip and ending.  The
-    reference's number of creates is a constant of its source, so it is built again, or given with
-    `--reference-9000`.
+    Both run create.conf with 10 peers, once with 100 creates and once with 9,000, all in one tick.
+    The difference in time is the cost of the extra creates, without start-up, gossip and shutdown.
+    The C++ program has its number of creates compiled in, so it is rebuilt, unless
+    `--reference-9000` names a suitable build.
     """
     if bench.reference is None:
         return
@@ -139,16 +143,16 @@ def store(bench: Bench) -> None:
 
 
 def _more(few_and_many: Sequence[Callable[[], float]]) -> float:
-    """Return how much longer the second one takes."""
+    """Call two timing functions, and return the second time minus the first."""
     few, many = (run() for run in few_and_many)
     return many - few
 
 
 def campaign(bench: Bench) -> None:
-    """create.conf over many seeds, graded, as a whole command on all cores.
+    """Time the command that runs and grades create.conf for many seeds on all cores.
 
-    The reference runs as many processes one after the other, as a shell loop would, and again with
-    one per core at a time.
+    For comparison, the course's C++ program is run the same number of times. This is done once
+    sequentially, as in a shell loop, and once with one process per core.
     """
     runs, cores = bench.scale.campaign, os.cpu_count() or 1
     ours = bench.time(partial(_command, "grade", "create", "--seeds", f"1-{runs}", "--json"))
@@ -164,7 +168,7 @@ def campaign(bench: Bench) -> None:
 
 
 def _processes(bench: Bench, reference: Reference, runs: int, lanes: int) -> float:
-    """Return the seconds of `runs` processes of the reference, `lanes` at a time."""
+    """Return the seconds needed for `runs` runs of the C++ program, `lanes` at a time."""
 
     def some(lane: int) -> None:
         for _ in range(lane, runs, lanes):
@@ -179,7 +183,7 @@ def _command(*arguments: str) -> None:
     subprocess.run(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False)
 
 
-#: Whole commands as a person waits for them.
+#: The commands whose start-up is timed: the argument and a description, by measurement name.
 COLD = {
     "help.cold": ("--help", "ringscope --help"),
     "grade.cold": ("grade", "ringscope grade: the seven scenarios run and graded"),
@@ -187,7 +191,10 @@ COLD = {
 
 
 def cold(bench: Bench) -> None:
-    """Whole commands, after one run before, so that files are cached and kernels compiled."""
+    """Time `ringscope --help` and `ringscope grade` as new processes.
+
+    Each command runs once beforehand, so that files are cached and kernels are compiled.
+    """
     for name, (argument, note) in COLD.items():
         _command(argument)
         seconds = bench.times(partial(_command, argument), bench.scale.repeats)
@@ -196,15 +203,15 @@ def cold(bench: Bench) -> None:
 
 # --- The store by itself --------------------------------------------------------------------------
 
-#: The group has settled when the operations begin, and a thousand are handed in each tick.
+#: The tick of the first operations, by which all peers have joined, and the operations per tick.
 BEGIN, PER_TICK = 50, 1_000
-#: Ticks from the creation of a key to its read, and to its update.
+#: The delay in ticks from a key's create to its read, and from its read to its update.
 LATER = 10
 KINDS: tuple[type[ClientOperation], ...] = (Create, Read, Update)
 
 
 class Successes:
-    """Counts the operations that succeeded, and records when the cluster had settled."""
+    """An observer that counts successful operations, and records the time when operations begin."""
 
     def __init__(self, clock: Callable[[], float]) -> None:
         self.count, self.began = 0, 0.0
@@ -212,7 +219,7 @@ class Successes:
         self._clock = clock
 
     def on_event(self, event: AnyEvent) -> None:
-        """Record the end of an operation, or of the tick before the first one."""
+        """Count a successful operation, or start the timer just before the first operations."""
         if isinstance(event, OperationEnded):
             self.count += event.outcome == "success"
         elif event.tick == BEGIN - 1:
@@ -220,7 +227,7 @@ class Successes:
 
 
 def operations(bench: Bench) -> None:
-    """The store alone: operations a second of 10 peers, every log line written, none lost."""
+    """Measure the store's operations per second with 10 peers and logging, and count failures."""
     rates, lost, numbers = [], 0, bench.scale.operations
     for number in numbers:
         scenario = operations_of(number)
@@ -240,7 +247,7 @@ def operations(bench: Bench) -> None:
 
 
 def _operate(bench: Bench, scenario: Scenario) -> tuple[int, float]:
-    """Run ``scenario``; return its successes, and the seconds from its first operation on."""
+    """Run `scenario`. Return the number of successes, and the seconds from the first operation."""
     successes = Successes(bench.clock)
     with open(os.devnull, "w", encoding="utf-8") as nowhere:
         RunInputs.of(scenario, SEED).play([DebugLog(True, nowhere), successes])
@@ -255,7 +262,7 @@ def operations_of(number: int) -> Scenario:
         tick = BEGIN + place // PER_TICK + kind * LATER
         timeline.append(KINDS[kind](tick, f"key{key}", f"value{place}"))
     timeline.sort(key=lambda one: one.tick)
-    text = f"MAX_NNB: 10\nTICKS: {timeline[-1].tick + 30}\n"  # long enough for the last to end
+    text = f"MAX_NNB: 10\nTICKS: {timeline[-1].tick + 30}\n"  # Let the last operation finish.
     return parse_scenario(text + "".join(f"{action}\n" for action in timeline), "store")
 
 
@@ -263,7 +270,10 @@ def operations_of(number: int) -> Scenario:
 
 
 def course(bench: Bench, name: str) -> list[Scenario]:
-    """Return the seven scenarios; none, and `name` reported as missing, if one is not installed."""
+    """Load the course's seven scenarios.
+
+    If one is not installed, report the measurement `name` as missing and return an empty list.
+    """
     files = shipped()
     if absent := [one for one in COURSE_SCENARIOS if one not in files]:
         bench.miss(name, f"{absent[0]}.conf of the course is not installed")
@@ -272,7 +282,7 @@ def course(bench: Bench, name: str) -> list[Scenario]:
 
 
 def grading(bench: Bench) -> None:
-    """The seven scenarios run and graded, seed by seed, in one process."""
+    """Measure the time per seed to run and grade the course's seven scenarios in one process."""
     if not (scenarios := course(bench, "grade.seed")):
         return
     grade_seed(scenarios, 0)
@@ -287,7 +297,7 @@ def grading(bench: Bench) -> None:
 
 
 def logs(bench: Bench) -> None:
-    """Seven dbg.log of a submission, read and judged by the official rubric."""
+    """Measure the time to read a submission's seven logs and grade them by the official rubric."""
     if not (scenarios := course(bench, "grade.logs")):
         return
     paths = [bench.folder(f"logs/{one.name}") / "dbg.log" for one in scenarios]
@@ -311,10 +321,10 @@ _PACKAGE = Path(ringscope.__file__).parent
 
 
 def stages(bench: Bench) -> None:
-    """The share of each module in create.conf, by Python's own profiler.
+    """Profile runs of create.conf, and report the percentage of time spent in each module.
 
-    It slows calls down, so that parts of many small functions look a little larger than they are;
-    compiled kernels count for the function that calls them, functions of C for theirs.
+    The profiler slows down calls, so modules with many small functions look a little slower than
+    they are. Time in compiled kernels and C functions is attributed to the calling module.
     """
     for peers in bench.scale.profiled:
         folder = bench.folder(f"stages-{peers}")
@@ -327,7 +337,7 @@ def stages(bench: Bench) -> None:
         cpu = time.process_time() - began
         bench.add(f"cpu.{peers}", "s", [cpu], "CPU time of a run that is not profiled")
         profile = cProfile.Profile()
-        for _ in range(1 + int(0.5 / max(cpu, 0.02))):  # one short run alone says little
+        for _ in range(1 + int(0.5 / max(cpu, 0.02))):  # A single short run is too noisy.
             profile.runcall(run)
         seconds: Counter[str] = Counter()
         functions = pstats.Stats(profile).stats  # type: ignore[attr-defined]

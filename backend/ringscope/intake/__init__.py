@@ -1,8 +1,15 @@
-"""The one way in for the files of users, behind shell, REST, page and library.
+"""Read users' files and typed values, for the command line, the server and the library alike.
 
-Text: `read_file` or `decode`, then `unwrap`.  Folders and archives: `open_tree` or `uploaded_tree`,
-then `by_student`, `Owners`, and `call_roll` with a roster.  Logs: `runs_in`.  Any file: `kind_of`.
-Each step returns notes that say what it assumed, or raises `IntakeError`.
+Input is often messy: it may have an unknown encoding, be pasted from a terminal, or be a nested
+archive from a learning platform. File readers raise `IntakeError` if the input is unusable, and
+return notes if they had to guess.
+
+- Text: call `read_file` or `decode`, and then `unwrap`. Start reading at `decoding`.
+- Folders and archives: `open_tree` or `uploaded_tree` returns a `FileTree`. Then `by_student` and
+  `owners.Owners` find each file's `Student`, and `call_roll` matches students to a `Roster`.
+- Logs: `runs_in` splits a log file into runs.
+- Any file: `kind_of` detects what the file contains.
+- Numbers, ranges and choices: see `values`.
 """
 
 from typing import TYPE_CHECKING
@@ -77,7 +84,7 @@ __all__ = [
     "upwards",
 ]
 
-#: Every command reads a text and few read a roster.
+#: Names are looked up lazily in these modules, in this order. The most widely needed come first.
 _MODULES = (
     "files", "decoding", "unwrapping", "recognition", "archives", "trees", "log_runs", "roster",
     "students", "roll_call",

@@ -1,8 +1,8 @@
-"""Lists and reads the members of zips, tars and compressed files, which may be from strangers.
+"""List and read the members of untrusted zip files, tar files and compressed files.
 
-No member is written to the disk under its name.  It is read as a stream, up to the size in the
-zip's directory, which has been checked.  Other formats have no directory, so they are first
-repacked as a temporary zip.
+A member is never extracted under its own name. It is read as a stream, up to the size in the zip's
+directory, which is checked against `ZipLimits` first. Other formats have no directory, so they are
+first repacked as a temporary zip.
 """
 
 import importlib
@@ -39,25 +39,27 @@ ARCHIVE_ENDING = re.compile(
 )
 #: The longest path in an archive or upload, in characters.
 MAX_PATH = 1_000
-#: The module for each compression; not every Python has all of them.
+#: The module that reads each compression format. Some builds of Python lack some of them.
 _COMPRESSIONS = {"a gzip": "gzip", "a bzip2": "bz2", "an xz": "lzma"}
 _NOT_OPENED = ("a rar", "a 7z", "a zstd")
-#: With other methods `zipfile` unpacks a block whole, however large it becomes.
+#: The allowed compression methods. With others, `zipfile` unpacks a whole block at once, however
+#: large it becomes.
 _METHODS = (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED)
 _ENCRYPTED, _UTF8_NAME, _UNICODE_PATH = 0x1, 0x800, 0x7075
-#: The member that stands for the content of a compressed file.
+#: The member name that is given to the content of a compressed file, such as `dbg.log.gz`.
 _CONTENT = "."
 _BLOCK = 1 << 16
 
 
 class ZipLimits(NamedTuple):
-    """Limits for an archive with all archives in it; the defaults are enough for a large class.
+    """Limits for unpacking an archive, including nested archives. The defaults fit a large class.
 
-    members: their number.
-    unpacked: size of all members, in bytes.
-    ratio: of unpacked to packed size, checked if more than `harmless` bytes are unpacked.  Logs
-    have ratios of ten to twenty.
-    depth: levels of archives within archives.
+    Attributes:
+        members: The maximum number of members.
+        unpacked: The maximum total size of the members, in bytes.
+        ratio: The maximum ratio of unpacked to packed size. Logs have a ratio of 10 to 20.
+        harmless: Up to this many unpacked bytes, the ratio is not checked.
+        depth: The maximum nesting depth of archives.
     """
 
     members: int = 200_000
@@ -68,7 +70,10 @@ class ZipLimits(NamedTuple):
 
 
 class Allowance:
-    """Counts what is unpacked from archives of `packed` bytes."""
+    """Counts unpacked members and bytes, and enforces `ZipLimits` on the totals.
+
+    `packed` is the size of the archives in bytes, which is used to check the compression ratio.
+    """
 
     def __init__(self, limits: ZipLimits, packed: int) -> None:
         self.limits = limits
@@ -76,7 +81,10 @@ class Allowance:
         self._members = self._unpacked = 0
 
     def take(self, members: int, size: int) -> None:
-        """Count members and bytes; raises `IntakeError`, and counts nothing, past a limit."""
+        """Add `members` and `size` bytes to the totals.
+
+        Raises `IntakeError`, and leaves the totals unchanged, if this would exceed a limit.
+        """
         limits, members, size = self.limits, self._members + members, self._unpacked + size
         if members > limits.members:
             raise IntakeError(f"it has {members:,} members, more than {limits.members:,}")
@@ -90,7 +98,10 @@ class Allowance:
 
 
 class _Archive(NamedTuple):
-    """`version`: tells a file from an earlier one at its path."""
+    """An archive file, which also serves as the cache key for `_as_zip`.
+
+    `version` is the modification time and size, so that a replaced file gets a new key.
+    """
 
     file: UserFile
     version: tuple[int, int]
@@ -98,7 +109,7 @@ class _Archive(NamedTuple):
 
 
 class ArchiveMember(NamedTuple):
-    """A file or folder in an archive.  `place`: in the archive's directory."""
+    """A file or folder in an archive. `place` is its index in the archive's directory."""
 
     archive: _Archive
     place: int
@@ -108,7 +119,7 @@ class ArchiveMember(NamedTuple):
     is_executable: bool
 
     def open(self) -> BinaryIO:
-        """Open it for reading; raises `IntakeError` if the archive is damaged."""
+        """Open the member for reading. Raises `IntakeError` for a folder or a damaged archive."""
         if self.is_folder:
             raise IntakeError(f"{self.path}/ is a folder, not a file")
         problem = f"{self.path or 'it'} cannot be unpacked"
@@ -118,7 +129,10 @@ class ArchiveMember(NamedTuple):
 
 
 def is_archive(file: UserFile, name: str) -> bool:
-    """Return whether a file begins as an archive, or is called so and has no lines of text."""
+    """Return whether a file is an archive, judging by its first bytes.
+
+    A file with an archive's extension in `name` also counts, unless it contains lines of text.
+    """
     head = head_of(file)
     if format_of(head) in ARCHIVE_FORMATS:
         return True
@@ -126,10 +140,13 @@ def is_archive(file: UserFile, name: str) -> bool:
 
 
 def list_members(file: UserFile, allowance: Allowance) -> tuple[list[ArchiveMember], list[str]]:
-    """Return the visible members of an archive, and notes; a compressed file has one, without path.
+    """Return the members of an archive, except hidden ones, and notes on any guessed encoding.
 
-    Raises `IntakeError` if it cannot be read, is encrypted, or could be harmful: too large when
-    unpacked, paths that lead out of it, links, the same name twice.
+    A compressed file such as `dbg.log.gz` has one member, whose path is empty.
+
+    Raises:
+        IntakeError: If the archive is unreadable, encrypted or unsafe. It is unsafe if it exceeds
+            `allowance`, or has a link, a duplicate name, or a path that leads outside.
     """
     found = format_of(head_of(file)) or "a zip"
     if found in _NOT_OPENED:
@@ -160,24 +177,27 @@ def list_members(file: UserFile, allowance: Allowance) -> tuple[list[ArchiveMemb
 
 
 def escapes_folder(name: str) -> bool:
-    """Return whether the path of a file in an archive or upload leads out of it."""
+    """Return whether a path from an archive or upload is absolute, or has a `..` part or a NUL."""
     is_absolute = re.match(r"[/\\].|[A-Za-z]:", name, re.DOTALL)
     return bool(is_absolute) or ".." in re.split(r"[/\\]", name) or "\0" in name
 
 
 def clean_path(name: str) -> str:
-    """Return a path with slashes, without `./`, and with the composed letters that macOS splits."""
+    """Normalise a path to forward slashes, no empty or `.` parts, and Unicode form NFC.
+
+    NFC is needed because macOS stores an accented letter as two characters.
+    """
     parts = re.split(r"[/\\]", unicodedata.normalize("NFC", name))
     return "/".join(part for part in parts if part not in ("", "."))
 
 
 def is_hidden(path: str) -> bool:
-    """Return whether a path belongs to the system or a tool, and not to a submission."""
+    """Return whether any part of a path starts with a dot or is `__MACOSX`."""
     return any(part.startswith(".") or part == "__MACOSX" for part in path.split("/"))
 
 
 def _names(entries: list[zipfile.ZipInfo]) -> tuple[list[str], str]:
-    """Return the names of entries, and the encoding of those that state none."""
+    """Return the decoded names of the entries, and the encoding guessed for non-Unicode names."""
     names = [_stated_name(entry) or entry.orig_filename.encode("cp437") for entry in entries]
     encoding = encoding_of_names([name for name in names if isinstance(name, bytes)])
     return [name if isinstance(name, str) else name.decode(encoding) for name in names], encoding
@@ -189,7 +209,7 @@ def _stated_name(entry: zipfile.ZipInfo) -> str | None:
     start = 0
     while start + 4 <= len(entry.extra):
         field, size = struct.unpack_from("<HH", entry.extra, start)
-        if field == _UNICODE_PATH:  # a version and a checksum, then the name
+        if field == _UNICODE_PATH:  # The name follows a version and a checksum.
             return entry.extra[start + 9 : start + 4 + size].decode()
         start += 4 + size
     return None
@@ -215,11 +235,12 @@ def _quote(name: str) -> str:
 
 @contextmanager
 def _damage_as(problem: str) -> Iterator[None]:
+    """Turn errors caused by damaged data into an `IntakeError` that starts with `problem`."""
     try:
         yield
     except IntakeError:
         raise
-    except Exception as error:  # on damaged data the five libraries raise a dozen kinds
+    except Exception as error:  # The archive libraries raise many types for damaged data.
         if is_of_the_machine(error):
             raise
         raise IntakeError(f"{problem}: {error}") from None
@@ -244,7 +265,10 @@ class _MemberStream(RawIOBase):
 
 
 class _ClosedBetweenReads(RawIOBase):
-    """A file on the disk; Windows lets nobody replace or delete it as long as it is open."""
+    """A stream that opens its file again for each read.
+
+    Windows does not allow an open file to be replaced or deleted, and cached archives live long.
+    """
 
     def __init__(self, file: DiskFile) -> None:
         self._file, self._position = file, 0
@@ -272,7 +296,7 @@ class _ClosedBetweenReads(RawIOBase):
 
 
 class _TarStream(BufferedReader):
-    """`tarfile` reads a header whole, whatever size it claims."""
+    """A stream that refuses large reads, since `tarfile` trusts the size that a header states."""
 
     def read(self, size: int | None = -1, /) -> bytes:
         if size is None or not 0 <= size <= _BLOCK:
@@ -280,13 +304,13 @@ class _TarStream(BufferedReader):
         return super().read(size)
 
 
-@lru_cache(maxsize=8)  # opening takes long for a large class
+@lru_cache(maxsize=8)  # Opening the archive of a large class is slow.
 def _as_zip(archive: _Archive) -> zipfile.ZipFile:
     found = format_of(head_of(archive.file))
     is_zip = found not in ("a tar", *_COMPRESSIONS)
     with ExitStack() as files:
         if is_zip and isinstance(archive.file, DiskFile):
-            archive.file.open().close()  # it refuses a link that leads out, and a device
+            archive.file.open().close()  # This raises for a device, or a link that leads outside.
             seekable: IO[bytes] = BufferedReader(_ClosedBetweenReads(archive.file), _BLOCK)
         else:
             seekable = files.enter_context(tempfile.TemporaryFile())
@@ -301,7 +325,7 @@ def _as_zip(archive: _Archive) -> zipfile.ZipFile:
 
 
 def _repack(stream: IO[bytes], module: str | None, target: IO[bytes], archive: _Archive) -> None:
-    """Write a tar or a compressed file as a zip."""
+    """Convert a tar file or compressed file to a zip. `module` names the decompressor, if any."""
     allowance = Allowance(archive.limits, archive.file.size)
     with (
         importlib.import_module(module).open(stream) if module else stream as source,
@@ -326,9 +350,12 @@ def _repack(stream: IO[bytes], module: str | None, target: IO[bytes], archive: _
 def _tar_entries(
     stream: IO[bytes], allowance: Allowance
 ) -> Iterator[tuple[zipfile.ZipInfo, IO[bytes] | None]]:
-    """Yield the folders and files of a tar.  A link counts only if it leads to one of its files."""
+    """Yield a zip entry for each folder and file of a tar, with the file's content or None.
+
+    A link to a file in the same tar becomes a copy of that file. Other links are skipped.
+    """
     with tarfile.open(fileobj=stream, mode="r:", encoding="utf-8") as tar:
-        members: dict[str, tarfile.TarInfo] = {}  # of two with one name the later is the newer
+        members: dict[str, tarfile.TarInfo] = {}  # If a name occurs twice, the later member wins.
         for member in tar:
             allowance.take(1, 0)
             members[posixpath.normpath(member.name)] = member

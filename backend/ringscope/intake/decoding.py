@@ -1,4 +1,4 @@
-"""Turns bytes into text: the content of files, and the names in archives."""
+"""Decode bytes of an unknown encoding: the content of files, and the names in archives."""
 
 import codecs
 import re
@@ -11,16 +11,17 @@ from typing import NamedTuple
 
 from ringscope.intake.files import IntakeError, require_text
 
-#: Encodings with several bytes for each character: their byte order mark, or ASCII without one.
+#: Patterns for the start of a UTF-16 or UTF-32 file: a byte order mark, or two ASCII characters.
 _WIDE = {
     "UTF-32-LE": rb"\xff\xfe\0\0|([^\0]\0\0\0){2}",
     "UTF-32-BE": rb"\0\0\xfe\xff|(\0\0\0[^\0]){2}",
     "UTF-16-LE": rb"\xff\xfe|([^\0]\0){2}",
     "UTF-16-BE": rb"\xfe\xff|(\0[^\0]){2}",
 }
-#: As browsers read it: the five bytes without a meaning stand for themselves.
+#: Translates Latin-1 to Windows-1252. As in browsers, the five undefined bytes stay unchanged.
 _WINDOWS_1252 = {n: bytes([n]).decode("cp1252", "ignore") or chr(n) for n in range(0x80, 0xA0)}
-#: Code pages in which packers write names, the likeliest first, with what is not ASCII in a name.
+#: The code pages that archivers use for names, the most likely first. Each has a pattern for the
+#: sequences of non-ASCII characters that are plausible in a name.
 _CODE_PAGES = {
     "CP850": "[À-ÖØ-öø-ÿ]{1,2}",
     "Windows-1252": "[À-ÖØ-öø-ž\u2013\u2019]{1,2}",
@@ -32,13 +33,16 @@ _CODE_PAGES = {
 
 
 class NotedText(NamedTuple):
-    """A text, and what was assumed to get it; each note continues the name of the file."""
+    """A text, with notes on the guesses and repairs that were needed to read it.
+
+    Each note is worded to follow the file's name, as in "is not UTF-8 and was read as ...".
+    """
 
     text: str
     notes: tuple[str, ...] = ()
 
     def reported(self, name: str) -> str:
-        """Return the text, and log the notes; a shell or notebook shows them on standard error."""
+        """Log each note as a warning about the file `name`, and return the text."""
         for sentence in self.sentences(name):
             import logging
 
@@ -46,12 +50,16 @@ class NotedText(NamedTuple):
         return self.text
 
     def sentences(self, name: str) -> list[str]:
-        """Return the notes after the name; those of a node's own scenario begin with it already."""
+        """Return the notes, each prefixed with the file's `name` unless it already has it."""
         return [one if one.startswith(f"{name}: ") else f"{name} {one}" for one in self.notes]
 
 
 def read_file(path: Path, limit: int) -> NotedText:
-    """Return the text of a file or pipe of at most `limit` bytes; raises as `decode`, `OSError`."""
+    """Read and decode a text file or pipe.
+
+    Raises `IntakeError` if the content is not text or exceeds `limit` bytes, and `OSError` if it
+    cannot be read.
+    """
     with path.open("rb") as file:
         data = file.read(limit + 1)
     if len(data) > limit:
@@ -61,9 +69,10 @@ def read_file(path: Path, limit: int) -> NotedText:
 
 
 def decode(data: bytes, charset: str | None = None) -> NotedText:
-    """Return the text in `data`, without a byte order mark; raises `IntakeError` if it is none.
+    """Decode `data` and remove any byte order mark. Raises `IntakeError` if the data is not text.
 
-    charset: what the sender says; it counts where the bytes are not Unicode.
+    UTF-8, UTF-16 and UTF-32 are detected. Other data is decoded with `charset`, the encoding that
+    the sender declared. If that is missing or fails, Windows-1252 is used, and a note says so.
     """
     require_text(data)
     if wide := wide_encoding(data):
@@ -83,14 +92,17 @@ def decode(data: bytes, charset: str | None = None) -> NotedText:
 
 
 def decode_leniently(data: bytes) -> str:
-    """Return the text in any bytes; those that are not UTF-8 are kept, as surrogates."""
+    """Decode UTF-8, UTF-16 or UTF-32 without failing. Invalid UTF-8 bytes become surrogates."""
     wide = wide_encoding(data)
     text = data.decode(wide, "replace") if wide else data.decode(errors="surrogateescape")
     return text.removeprefix("\ufeff")
 
 
 def read_lines(path: Path) -> Iterator[str]:
-    """Yield the lines of a file too large for `read_file`, and log a guess; raises `OSError`."""
+    """Yield the decoded lines of a file without loading the whole file into memory.
+
+    Logs a warning at the end if the encoding had to be guessed. May raise `OSError`.
+    """
     with path.open("rb") as file:
         wide, notes = wide_encoding(file.peek(8)), set[str]()
         with TextIOWrapper(file, wide or "latin-1", "replace") as lines:
@@ -105,24 +117,25 @@ def read_lines(path: Path) -> Iterator[str]:
 
 
 def wide_encoding(head: bytes) -> str | None:
-    """Return the kind of UTF-16 or UTF-32 that a file begins in, if any."""
+    """Detect UTF-16 or UTF-32 from a file's first bytes. Return the encoding's name, or None."""
     return next((name for name, begin in _WIDE.items() if re.match(begin, head)), None)
 
 
 def _decode_narrow(data: bytes, charset: str | None) -> NotedText:
     with suppress(UnicodeDecodeError):
-        # An editor that knows no byte order mark saves it as three letters.
+        # An editor that does not recognise a byte order mark saves it as three letters.
         return NotedText(data.decode().lstrip("\ufeff").removeprefix("ï»¿"))
     if charset:
         with suppress(ValueError, LookupError):
-            # Python has codecs that are no character sets, and yield half characters.
+            # Some Python codecs are not character sets and can produce lone surrogates. Encoding
+            # the result again rejects these.
             return NotedText(data.decode(charset).encode().decode())
     text = "".join(map(_decode_line, data.splitlines(keepends=True)))
     return NotedText(text, ("is not UTF-8 and was read as Windows-1252",))
 
 
 def _decode_line(line: bytes) -> str:
-    # Line by line, because two editors may have written the file.
+    # Each line is decoded separately, because editors with different encodings may have been used.
     try:
         return line.decode()
     except UnicodeDecodeError:
@@ -130,9 +143,10 @@ def _decode_line(line: bytes) -> str:
 
 
 def encoding_of_names(names: Sequence[bytes]) -> str:
-    """Return the likeliest encoding of the names in an archive that does not state one.
+    """Guess the encoding of the file names in an archive that does not declare one.
 
-    Names are too short for detectors that count letters; here they have to look like words.
+    Names are too short for statistical detection. Instead, this returns UTF-8 if it is valid, or
+    else the first code page in which all names look like words. The fallback is CP437.
     """
     joined = b"/".join(names)
     with suppress(UnicodeDecodeError):
@@ -149,7 +163,7 @@ def encoding_of_names(names: Sequence[bytes]) -> str:
 
 
 def _is_word(word: str) -> bool:
-    """Return whether capitals stand where names have them, as in JoséMüller."""
+    """Return whether the capital letters in `word` are plausible for a name, as in JoséMüller."""
     if word.isascii() or any(unicodedata.category(letter) == "Lo" for letter in word):
         return True
     capitals_within = [letter for letter in word[1:] if letter.isupper() and not letter.isascii()]

@@ -1,7 +1,8 @@
-"""Recognises a folder as the download of Canvas, Moodle, Blackboard, Brightspace or Gradescope.
+"""Recognise a folder as a bulk download of submissions from a learning platform.
 
-All names in the folder decide together.  One name alone says little: a phone calls a screenshot
-much as Canvas calls a student's file.
+Canvas, Moodle, Blackboard and Brightspace put the student into each file name, and Gradescope adds
+a metadata file. The platform is decided from all names in the folder together. A single name is
+weak evidence, because a phone's screenshot can be named much like a file from Canvas.
 """
 
 import re
@@ -18,23 +19,26 @@ from ringscope.intake.trees import FileTree, Member, Student
 
 _PICTURES = "png|jpe?g|gif|heic|webp|bmp|svg|mov|mp4"
 _PICTURE = re.compile(rf"(?i)\.({_PICTURES})$")
-#: What staff keep beside submissions; it says nothing about the kind of a folder.
+#: Documents, tables and pictures. Staff keep such files next to submissions, so they do not count
+#: against a folder being a download.
 _PAPER = re.compile(rf"(?i)\.({_PICTURES}|csv|tsv|xlsx?|ods|txt|md|pdf|docx?|html?|toml|conf)$")
 
-#: What follows the name of a user or group: the user's id, and a file's id and name, or a page.
+#: The part of a Canvas file name after the user's or group's name. It has the user's id, followed
+#: by either a file's id and original name, or the name of an HTML page.
 _CANVAS = re.compile(
     r"(?:^|_)(?=(?P<late>LATE_|late_)?(?P<user>anon_[A-Za-z0-9]{5}|[1-9]\d{0,18})_"
     r"(?:(?P<file>[1-9]\d{0,18})_(?P<own>.*)|(?P<page>(?:link|text)\.html)$))"
 )
-#: Canvas numbers a file whose name the student has used before: MP1Node-2.cpp.
+#: The number that Canvas appends if a student reuses a file name, as in MP1Node-2.cpp.
 _CANVAS_COPY = re.compile(r"(?<=.)-\d{1,2}(?=(\.\w+)?$)")
 _DAY = r"(0[1-9]|1[0-2])(0[1-9]|[12]\d|3[01])"
-#: Two numbers that are a date and a time, and two that may be.
+#: Pairs of numbers that look like Canvas ids, but are certainly or possibly a date and a time.
 _DATE = re.compile(rf"20[1-4]\d({_DAY}_\d{{1,6}}|_({_DAY}|1[0-2]))|{_DAY}20[1-4]\d_\d{{1,6}}")
 _MAY_BE_DATE = re.compile(rf"([1-4]\d)?{_DAY}_[12]\d[0-5]\d([0-5]\d)?|\d\d?_20[1-4]\d{_DAY}")
 _MOODLE = re.compile(r"((.+?)(?:_(\d+))?_assignsubmission_([a-z]+)_?)(.*)")
 _BLACKBOARD = re.compile(r"([^_]*_.+?)_attempt_(\d{4}(?:-\d\d){5})(?:_(.*)|\.txt)")
-#: The ids of user and assignment, the user, the time, and perhaps the name of a file.
+#: A Brightspace name: the user's id, the assignment's id, the user's name, the time, and optionally
+#: the original file name.
 _BRIGHTSPACE = re.compile(
     r"(?P<user>\d+)-(?P<task>\d+) ?- ?(?P<name>.+?) ?- "
     r"(?P<time>(?P<day>[^-]*\b20\d\d|20\d\d-\d\d-\d\d),? "
@@ -42,17 +46,19 @@ _BRIGHTSPACE = re.compile(
 )
 _MONTHS = "jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"
 _GRADESCOPE = "submission_metadata.yml"
-#: It has the results of all earlier submissions, too.
+#: How many bytes of Gradescope's metadata are read. It is large because it has all earlier results.
 _GRADESCOPE_BYTES = 256 << 20
 _SUBMITTERS = re.compile(r"^(submission_\d+):\n  :submitters:\n((?:  [- ] .*\n?)+)", re.MULTILINE)
 
 
 class Entry(NamedTuple):
-    """A file or folder that a platform has named.
+    """The parsed name of one file or folder in a learning platform's download.
 
-    folder: a name for the student's folder.
-    name: the student's own name for it; "": it is the student's folder.
-    is_sure: nothing but the platform is likely to have named it.
+    Attributes:
+        folder: The name to use for the student's folder.
+        name: The name that the student gave the file, or "" if the entry is the student's folder.
+        attempt: The time of submission as sortable text, or "" if it is unknown.
+        is_sure: Whether the name is unlikely to match the platform's pattern by chance.
     """
 
     student: Student
@@ -63,7 +69,12 @@ class Entry(NamedTuple):
 
 
 class Download(NamedTuple):
-    """What a platform wrote into `folder`.  `listing`: the file in which it lists its students."""
+    """A folder of submissions that was downloaded from a learning platform.
+
+    Attributes:
+        entries: The parsed name of each file or folder that the platform created, by path.
+        listing: The path of the platform's own index file, or "".
+    """
 
     platform: str
     folder: str
@@ -72,12 +83,15 @@ class Download(NamedTuple):
 
     @property
     def students(self) -> int:
-        """Their number."""
+        """The number of different students in the download."""
         return len({entry.student.id or entry.student.name for entry in self.entries.values()})
 
 
 def download_in(tree: FileTree, folder: str, paths: Sequence[str]) -> Download | None:
-    """Return the download that `paths`, the files and folders in `folder`, are, if any."""
+    """Return `folder` as a learning platform's download, or None if it does not look like one.
+
+    `paths` are the files and folders directly inside `folder`.
+    """
     if (index := f"{folder}/{_GRADESCOPE}".lstrip("/")) in tree.files:
         entries = dict(_gradescope(tree, index))
         if not tree.folders.isdisjoint(entries):
@@ -99,18 +113,18 @@ def is_paper(tree: FileTree, path: str) -> bool:
 
 
 def _own(name: str | None, path: str) -> str:
-    """Return the student's name for a file, or the platform's if that would hide the file."""
+    """Return the original file `name`, or the platform's name if `name` is missing or hidden."""
     return name if name and not name.startswith(".") else basename(path)
 
 
 def _blackboard(_: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry]]:
     named = {path: found for path in paths if (found := _BLACKBOARD.fullmatch(basename(path)))}
-    # Both the title of an assignment and a user's name may have underscores.
-    # The title is the words with which all names begin.
+    # Both the assignment's title and a user's name may contain underscores. We assume that the
+    # title consists of the words with which all file names start.
     columns = zip(*(found[1].split("_")[:-1] for found in named.values()), strict=False)
     title = len(list(takewhile(lambda words: len(set(words)) == 1, columns)))
     if len({found[1] for found in named.values()}) == 1:
-        title = 1  # a guess that cuts `a_lee` down to `lee` could name another student
+        title = 1  # Guessing could shorten `a_lee` to `lee`, who may be another student.
     for path, found in named.items():
         *words, user = found[1].split("_", title)
         user = user.lstrip(".") or found[1]
@@ -119,7 +133,11 @@ def _blackboard(_: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry]
 
 
 def _brightspace(_: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry]]:
-    """If one of a student's attempts has a day that cannot be read, the best of them all counts."""
+    """Yield each path that has a Brightspace name, with the parsed name.
+
+    If one of a student's dates cannot be parsed, the attempts cannot be ordered. Then all of them
+    are kept, so that the best one counts.
+    """
     fitting = {path: found for path in paths if (found := _BRIGHTSPACE.fullmatch(basename(path)))}
     unordered = {found["user"] for found in fitting.values() if not _sortable_time(found)}
     for path, found in fitting.items():
@@ -130,7 +148,7 @@ def _brightspace(_: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry
 
 
 def _sortable_time(found: re.Match[str]) -> str:
-    """Return the time of an attempt as in `2026-10-09 23:59`; "" for an unknown language."""
+    """Return an attempt's time in the form `2026-10-09 23:59`, or "" if its date is unreadable."""
     hour = int(found["hour"])
     if found["half"]:
         hour = hour % 12 + 12 * (found["half"] == "P")
@@ -151,13 +169,18 @@ def _moodle(tree: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry]]
 def _canvas(
     tree: FileTree, paths: Sequence[str], any_case: bool = False
 ) -> Iterator[tuple[str, Entry]]:
-    """any_case: also names with capitals and blanks, as scripts write them; they need long ids."""
+    """Yield each path that has a Canvas name, with the parsed name.
+
+    With `any_case`, a user's name may contain capitals and spaces, as download scripts write it.
+    Such names need long file ids to count as evidence for Canvas.
+    """
     named = _canvas_names(paths, any_case)
     names, users = defaultdict(set), defaultdict(set)
     for found in named.values():
         names[found["user"]].add(_canvas_user(found))
         users[found["file"]].add(found["user"])
-    # Students differ in their names.  What has only one may be `cs_425_1_ann` and `cs_425_2_bob`.
+    # A real class has different user names. If all are the same, the numbers may not be ids, as in
+    # `cs_425_1_ann` and `cs_425_2_bob`.
     is_class = len({name for own in names.values() for name in own}) > 1
     is_student = len(names) == 1 and len(tree.folders.intersection(named)) < 2
     for path, found in named.items():
@@ -177,11 +200,15 @@ def _canvas(
 
 
 def _canvas_names(paths: Sequence[str], any_case: bool) -> dict[str, re.Match[str]]:
-    """Return how each name is read; in `team_1_48215_9910031_a.cpp` the ids may be either pair."""
+    """Return the most plausible parse of each path that has a Canvas name.
+
+    A name can be ambiguous. In `team_1_48215_9910031_a.cpp`, the user's and the file's id may be
+    the first two numbers or the last two.
+    """
     readings = {
         path: found for path in paths if (found := _canvas_readings(basename(path), any_case))
     }
-    # The files of one assignment are of about one age, and so are their ids.
+    # The files of one assignment were uploaded at similar times, so their ids have similar lengths.
     clear = [len(own[0]["file"]) for own in readings.values() if len(own) == 1 and own[0]["file"]]
     usual = median_low(clear) if clear else None
 
@@ -193,7 +220,11 @@ def _canvas_names(paths: Sequence[str], any_case: bool) -> dict[str, re.Match[st
 
 
 def _canvas_readings(name: str, any_case: bool) -> list[re.Match[str]]:
-    """Canvas writes a user's name in small letters, and takes numbers out of its middle."""
+    """Return all possible parses of a file name as a Canvas name.
+
+    Canvas writes a user's name in lowercase and removes numbers from its middle, so a parse in
+    which the user's name breaks these rules is rejected.
+    """
     readings: list[re.Match[str]] = []
     for found in _CANVAS.finditer(name):
         before = name[: found.start()]
@@ -226,7 +257,7 @@ def _gradescope(tree: FileTree, index: str) -> Iterator[tuple[str, Entry]]:
 
 
 def _field(name: str, lines: str) -> str:
-    """Return a text of YAML, which may stand in either kind of quotes."""
+    """Return the unquoted value of the key `:name:` in the YAML text `lines`, or "" if missing."""
     found = re.search(rf"(?m)^ *:{name}: (.*)", lines)
     text = found[1].strip() if found else ""
     if text.startswith("'"):
@@ -243,7 +274,7 @@ def _unescaped(escape: re.Match[str]) -> str:
 
 
 _Reader = Callable[[FileTree, Sequence[str]], Iterator[tuple[str, Entry]]]
-#: Those with the most telling names first.
+#: The parser for each platform, in the order in which they are tried: most distinctive names first.
 _READERS: Sequence[tuple[str, _Reader]] = (
     ("Blackboard", _blackboard),
     ("Brightspace", _brightspace),

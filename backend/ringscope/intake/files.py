@@ -1,4 +1,4 @@
-"""A file of a user, wherever it is stored, and the format that its first bytes show."""
+"""Access a user's file on disk or in an archive, and detect its format from its first bytes."""
 
 import errno
 import re
@@ -8,7 +8,7 @@ from typing import BinaryIO, NamedTuple, Protocol
 
 from ringscope.lazy import lazy_pattern
 
-#: Archives, by their first bytes.
+#: A pattern for the first bytes of each archive format, by the name that messages use.
 ARCHIVE_FORMATS = {
     "a zip": rb"PK(\x03\x04|\x05\x06)",
     "a tar": rb".{257}ustar[\0 ][0 ]",
@@ -19,7 +19,7 @@ ARCHIVE_FORMATS = {
     "a 7z": rb"7z\xbc\xaf\x27\x1c",
     "a zstd": rb"\x28\xb5\x2f\xfd",
 }
-#: All formats other than plain text.
+#: Patterns for the first bytes of all known formats other than plain text.
 _SIGNATURES = {
     "an office document": rb"\xd0\xcf\x11\xe0|PK\x03\x04.{26}"
     rb"(\[Content_Types]|_rels/|docProps/|word/|xl/|mimetypeapplication/)",
@@ -34,7 +34,7 @@ _SIGNATURES = {
 }
 _FORMATS = {name: lazy_pattern(signature, re.DOTALL) for name, signature in _SIGNATURES.items()}
 _SIGNATURE_BYTES = 512
-#: No room, no memory, no more files or processes, a broken disk.
+#: Error numbers for a full or broken disk, and for running out of memory, files or processes.
 _OF_THE_MACHINE = {
     errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.ENOMEM, errno.EMFILE, errno.ENFILE, errno.EAGAIN,
     errno.EIO, errno.EROFS,
@@ -42,36 +42,43 @@ _OF_THE_MACHINE = {
 
 
 class IntakeError(ValueError):
-    """What a user brought cannot be used; the message says why, and follows the file's name."""
+    """A user's input cannot be used. The message says why, and is shown after the file's name."""
 
 
 class UserFile(Protocol):
-    """A file on the disk or in an archive.  It can be sent to another process."""
+    """A readable file on disk or in an archive. It can be pickled for another process."""
 
     @property
     def size(self) -> int:
-        """Size in bytes, 0 if unknown."""
+        """The size of the file in bytes, or 0 if it is unknown."""
 
     def open(self) -> BinaryIO:
-        """Open it for reading; raises `IntakeError` or `OSError`."""
+        """Open the file for reading bytes. Raises `IntakeError` or `OSError` on failure."""
 
 
 class DiskFile(NamedTuple):
-    """A file on the disk.  `is_outside`: a symbolic link that leads out of its folder."""
+    """A user's file on disk.
+
+    `is_outside` marks a symbolic link that points outside the input folder, and is never opened.
+    """
 
     path: Path
     is_outside: bool = False
 
     @property
     def size(self) -> int:
-        """Size in bytes, 0 if unknown."""
+        """The size of the file in bytes, or 0 if it is unknown."""
         try:
             return self.path.stat().st_size
         except OSError:
             return 0
 
     def open(self) -> BinaryIO:
-        """Open it for reading; raises `IntakeError` if it is not a file, or `OSError`."""
+        """Open the file for reading bytes.
+
+        Raises `IntakeError` if it is not a regular file or links outside the input folder, and
+        `OSError` if opening fails.
+        """
         if self.is_outside:
             raise IntakeError(f"{self.path.name} is a link that leads out of the folder")
         if not stat.S_ISREG(self.path.stat().st_mode):
@@ -80,12 +87,15 @@ class DiskFile(NamedTuple):
 
 
 def is_of_the_machine(error: BaseException) -> bool:
-    """Return whether an error says nothing about a user's file, and must not be blamed on it."""
+    """Return whether this machine caused the error (such as a full disk), not the user's file."""
     return isinstance(error, OSError) and error.errno in _OF_THE_MACHINE
 
 
 def head_of(file: UserFile, size: int = _SIGNATURE_BYTES) -> bytes:
-    """Return the first bytes of a file; none if it cannot be read, which its reader reports."""
+    """Return the first `size` bytes of a file, or `b""` if the file is unreadable.
+
+    Errors that this machine causes, such as running out of memory, are still raised.
+    """
     try:
         with file.open() as stream:
             return stream.read(size)
@@ -96,12 +106,15 @@ def head_of(file: UserFile, size: int = _SIGNATURE_BYTES) -> bytes:
 
 
 def format_of(data: bytes) -> str | None:
-    """Return the format of a file that begins with `data`, as `a zip`; None: it may be text."""
+    """Detect a file's format from its first bytes, and return a name such as "a zip" or "a PDF".
+
+    Returns None if no known format matches, in which case the file may be plain text.
+    """
     head = data[:_SIGNATURE_BYTES]
     return next((name for name, signature in _FORMATS.items() if signature.match(head)), None)
 
 
 def require_text(data: bytes) -> None:
-    """Raise `IntakeError` if `data` begins as a format other than plain text."""
+    """Raise `IntakeError` if `data` starts like a known non-text format, such as a zip or a PDF."""
     if found := format_of(data):
         raise IntakeError(f"it is {found}, not plain text; bring the text file itself")

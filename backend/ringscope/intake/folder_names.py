@@ -1,4 +1,4 @@
-"""What the name of a folder says: whose work it holds, or only what kind of work, or which copy."""
+"""Distinguish folders named after a person from generic ones such as `src` or `mp1 (2)`."""
 
 import re
 
@@ -13,7 +13,7 @@ _KIND = (
     "|notes?|docs?|reports?|writeup|readme|license|logs?|out|output|results?|grades?|feedback"
     "|screenshots?|images?|pictures|figures|scripts?|folder|untitled"
 )
-#: Words that name nobody, and the numbers of copies.
+#: Generic words that are not a person's name, and copy numbers such as `(2)`.
 _COMMON = re.compile(rf"(?<![^\W_])(({_COPY}) ?\d?|{_KIND})(?![^\W_])|\(\d\)")
 _DATE = re.compile(r"(?<!\d)20\d\d[-_.]?[01]\d[-_.]?[0-3]\d([-_T ]\d\d[-_.]?\d\d([-_.]?\d\d)?)?")
 _SECTION = re.compile(
@@ -23,16 +23,20 @@ _SECTION = re.compile(
 
 
 def without_ending(path: str) -> str:
-    """Return the printable name of a folder, an archive or a node, without `.zip` or `.py`."""
+    """Remove an archive extension or `.py` from `path`, and blank out unprintable characters."""
     return blank_unprintable(ARCHIVE_ENDING.sub("", path).removesuffix(".py"))
 
 
 def own_part(name: str, with_dates: bool = True) -> str:
-    """Return what may be somebody's name: `ann` of `mp1_ann_final`, and nothing of `mp1 (2)`."""
+    """Return the words of a folder name that may be a person's name, in lowercase.
+
+    For example, `mp1_ann_final` gives "ann", and `mp1 (2)` gives "". If `with_dates` is false,
+    dates are removed too.
+    """
     name = without_ending(name) if with_dates else _DATE.sub("", without_ending(name))
     return " ".join(re.findall(r"[^\W_]+", _COMMON.sub("", re.sub("[-_.]", " ", name.casefold()))))
 
 
 def is_section(name: str) -> bool:
-    """Return whether a folder is called like a part of a class, and not like a student."""
+    """Return whether a folder name denotes part of a class, such as `section-2` or `late`."""
     return _SECTION.fullmatch(ARCHIVE_ENDING.sub("", name)) is not None

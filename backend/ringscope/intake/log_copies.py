@@ -1,8 +1,9 @@
-"""Restores the dbg.log that a program wrote from a copy of it.
+"""Restore a dbg.log that was changed by copying it through a terminal, email or spreadsheet.
 
-The official rules count blanks as `cut` does, so a margin takes all points.  But what a program
-logs wrongly must keep costing points.  So a log is changed only if that restores records that the
-course's framework writes, whose form no solution decides.
+The official grader splits lines at single spaces, as `cut` does, so a prefix such as a line number
+would cost all points. However, a line that the student's program logs wrongly must still cost
+points. So a log is only changed if that restores records which the course's framework writes,
+because their format does not depend on the solution.
 """
 
 import csv
@@ -20,28 +21,34 @@ _ADDRESS = r"-?\d{1,3}(?:\.-?\d{1,3}){3}:\d{1,5}"
 _MEMBERSHIP = rf"APP(?: MP2)?|Node (?:{_ADDRESS} (?:joined|removed)|failed) at time[ =]{{1,3}}\d+"
 _OPERATION = r"[A-Z]+ OPERATION KEY: \w+(?: VALUE: \w+)? at time: \d+"
 _RESULT = r"(?:server|coordinator): \w+ \w+ at time \d+, transID=-?\d+, key="
-#: A record as the framework writes it; key and value of a result are the program's.
+#: A record exactly as the framework writes it. The key and value of a result come from the
+#: student's program, so they are not checked.
 _INTACT = lazy_pattern(
     rf"^ {_ADDRESS} \[\d+\] (?:{_MEMBERSHIP}|{_OPERATION}|{_RESULT}.*)\r?$",
     re.MULTILINE,
 )
-#: The end of a line with a whole record.
+#: The end of a line that has a complete record.
 _WHOLE = lazy_pattern(rf"\] (?:{_MEMBERSHIP}|{_OPERATION}|{_RESULT}\w+(?:, value=\w+)?) *+$")
-#: Address and tick, anywhere in a line.  The first record of a log has no address.
+#: The address and tick that start a record, anywhere in a line. The first record of a log has no
+#: address.
 HEAD = lazy_pattern(rf"(?<![\d.]){_ADDRESS}\s{{1,20}}\[\d+\]|\[0\](?=\s{{1,20}}APP)")
 _OTHER_LINE = lazy_pattern(rf"\n(?! {_ADDRESS} \[\d+\] | \[0\] |\r?\n|\Z)")
 _BEFORE_END = lazy_pattern(rf"\] (?:{_MEMBERSHIP}|{_OPERATION})(.*)")
 _SPACES = lazy_pattern("[\t\xa0\udca0\u2000-\u200a\u202f\u3000]|&nbsp;")
 _BETWEEN_FIELDS = lazy_pattern(r'(?:"?[,;|]"? ?| )(?=(?:transID|key|value)=)')
 _COLUMNS = lazy_pattern(rf"(?:[,;]?{_ADDRESS})?([,;])\[\d+\]\1")
-#: Words of the framework, whatever has become of the blanks.
+#: Phrases that the framework logs, even if the spaces in them have been changed.
 _FRAMEWORK_WORDS = lazy_pattern(r"joined\W{1,3}at\W{1,3}time|OPERATION\W{1,3}KEY")
-#: The longest margin, in characters.
+#: The maximum length of a margin (text that was added before or after each record), in characters.
 _MARGIN = 200
 
 
 def restore_log(text: str) -> NotedText:
-    """Return the log within a copy, with a note; any other text as it is."""
+    """Undo the changes that copying has made to a dbg.log, such as line numbers or wrapped lines.
+
+    A note lists what was removed. If no record can be restored, the text is returned unchanged,
+    with a note only if it looks like a log but has no valid record.
+    """
     if _is_plain(text):
         return NotedText(text)
     log, taken = text.replace("\r\n", "\n"), []
@@ -58,7 +65,7 @@ def restore_log(text: str) -> NotedText:
 
 
 def _is_plain(text: str) -> bool:
-    """Return whether there is nothing to take off; quick, since most logs are so."""
+    """Return whether the text is clearly an unchanged log. This is the fast path for most logs."""
     begins_well = re.search(rf"\n {_ADDRESS} \[0\] APP\r?\n", text[:200])
     is_odd = not text.isascii() or "\x1b" in text or "\t" in text or "; key=" in text
     return bool(begins_well) and not is_odd and not _OTHER_LINE.search(text)
@@ -73,7 +80,7 @@ def _head(line: str) -> re.Match[str] | None:
 
 
 def _without_escapes(log: str) -> str:
-    """Those of a mail's source, and of Markdown."""
+    # Undo the quoted-printable encoding of emails, and then the backslash escapes of Markdown.
     if "transID=3D" in log:
         log = quopri.decodestring(log.encode(errors="surrogateescape")).decode(errors="replace")
     return re.sub(r"\\([][_*.])", r"\1", log) if r"\[0\]" in log else log
@@ -84,7 +91,7 @@ def _with_line_ends(log: str) -> str:
         log = OTHER_BREAK.sub("\n", log)
     if log.count("\r") > log.count("\n") // 2:
         log = re.sub(r"\r\n?", "\n", log)
-    if log.count("\n") < 3 < len(HEAD.findall(log, 0, 1000)):  # a form has made one line of it
+    if log.count("\n") < 3 < len(HEAD.findall(log, 0, 1000)):  # A web form has joined all lines.
         return re.sub(rf"(?:\\r)?(?:\\n)? {{0,3}}({HEAD.pattern})", r"\n \1", log)
     return log
 
@@ -94,7 +101,7 @@ def _without_cells(log: str) -> str:
 
 
 def _without_columns(log: str) -> str:
-    """Join the cells into which a spreadsheet has split each record at its blanks."""
+    """Join the cells of records that a spreadsheet has split at their spaces."""
 
     def joined(line: str) -> str:
         found = _COLUMNS.match(line) if len(line) < 10_000 and "\r" not in line else None
@@ -104,7 +111,7 @@ def _without_columns(log: str) -> str:
 
 
 def _without_margin(log: str) -> str:
-    """Take off what stands before the records, and what looks alike before other lines."""
+    """Remove the prefix before each record, and prefixes of the same shape from other lines."""
     lines = log.split("\n")
     starts = [head.start() if (head := _head(line)) else None for line in lines]
     margins = [line[:at].strip() for line, at in zip(lines, starts, strict=True) if at is not None]
@@ -120,7 +127,7 @@ def _without_margin(log: str) -> str:
 
 
 def _without_right_margin(log: str) -> str:
-    """Take off what follows most records, such as the `$` of `cat -A`, or empty cells."""
+    """Remove the most common suffix after records, such as the `$` of `cat -A`, or empty cells."""
     ends = Counter(re.sub(r"\d+", "0", end.strip()) for end in _BEFORE_END.findall(log))
     [(end, _)] = ends.most_common(1) or [("", 0)]
     if not end or len(end) > _MARGIN:
@@ -138,7 +145,10 @@ def _with_single_blanks(log: str) -> str:
 
 
 def _without_wraps(log: str) -> str:
-    """Join the lines that a terminal has broken at its edge, or a mail program between words."""
+    """Join lines that were wrapped by a terminal or an email program.
+
+    Three ways of joining are tried, and the one that gives the most complete records is used.
+    """
     lines = log.split("\n")
     are_records = [bool(_head(line)) for line in lines]
     places = [place for place, is_record in enumerate(are_records) if is_record]
@@ -168,7 +178,8 @@ def _without_wraps(log: str) -> str:
         for join in (at_edge, between_words, at_mark)
     }
     join = max(mended, key=mended.__getitem__)
-    # One word below the longest record may be anything, such as a greeting.
+    # If only the last record seems to be wrapped, the next line may be unrelated, such as a
+    # greeting.
     if mended[join] <= (not broken or broken[0][0] is lines[places[-1]]):
         return log
     return "\n".join(
@@ -190,7 +201,7 @@ _STEPS: tuple[tuple[str, Callable[[str], str]], ...] = (
     ("columns", _without_columns),
     ("margin (line numbers, time stamps or the like)", _without_margin),
     ("changed blanks", lambda log: _SPACES.sub(" ", log)),
-    (_WRAPS, _without_wraps),  # those that are older than the margin
+    (_WRAPS, _without_wraps),  # These lines were wrapped before the margin was added.
     ("changed blanks", _with_single_blanks),
     ("marks at the ends of lines", _without_right_margin),
 )

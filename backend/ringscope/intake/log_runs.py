@@ -1,4 +1,4 @@
-"""The runs in a log file, each as its program wrote it."""
+"""Split a log file into its runs, and restore each run to the text that the program wrote."""
 
 import re
 from functools import lru_cache
@@ -10,23 +10,28 @@ from ringscope.intake.decoding import NotedText, decode_leniently, wide_encoding
 from ringscope.intake.files import IntakeError, UserFile, head_of, require_text
 from ringscope.intake.log_copies import restore_log
 
-#: A larger log is not held in memory, so it is neither restored nor split; in bytes.
+#: A log with more bytes or lines than this is neither restored nor split into runs, to save memory.
 MAX_RESTORED = 32 << 20
 MAX_RESTORED_LINES = 500_000
-#: The most runs in one file.
+#: The maximum number of runs in one file.
 MAX_RUNS = 100
 _SAMPLE_BYTES = 1 << 16
-#: The first record of a run, if more of tick 0 follows.
+#: The first record of a run. It only matches if another record of tick 0 follows.
 _FIRST_RECORD = re.compile(r"\n (?:\[0\] .*+|1\.0\.0\.0:0 \[0\] APP)(?=\s++\S++ \[0\] )")
 _LATER_RECORD = re.compile(r":\d{1,5} \[[1-9]\d*\] ")
-#: A log has no newline at its end, so `cat` puts the first line of the next one there.
+#: The first line of a log. Logs do not end with a newline, so `cat` appends this line to the last
+#: line of the previous log.
 _FIRST_LINE = re.compile(r"\ufeff?131\s*\Z")
 
 
 class RestoredLog(NamedTuple):
-    """A run in the file `given`, from `start` to `end` of the restored text.
+    """One run from a log file that had to be repaired or split. It can be read like a file.
 
-    notes: what was assumed; each continues "the log".
+    Attributes:
+        given: The file as the user supplied it.
+        start: The index in the repaired text at which the run starts.
+        end: The index just after the run.
+        notes: What was repaired or assumed. Each note is worded to follow "the log".
     """
 
     given: UserFile
@@ -36,19 +41,20 @@ class RestoredLog(NamedTuple):
 
     @property
     def size(self) -> int:
-        """Its length."""
+        """The length of the run's text, in characters."""
         return self.end - self.start
 
     def open(self) -> BinaryIO:
-        """Open it for reading; raises `IntakeError` or `OSError`."""
+        """Open the run's repaired text as bytes. Raises `IntakeError` or `OSError` on failure."""
         text = _restored(self.given).text[self.start : self.end]
         return BytesIO(text.encode(errors="surrogateescape"))
 
 
 def runs_in(file: UserFile) -> list[UserFile]:
-    """Return the runs in a log: `RestoredLog`s, or the file itself if it is one run as written.
+    """Split a log file into runs, and return a readable file for each run.
 
-    Raises `IntakeError` or `OSError`.
+    The result is `[file]` if the file has a single run that needs no repair, or is too large to
+    split. Otherwise the items are `RestoredLog`s. Raises `IntakeError` or `OSError` on failure.
     """
     if file.size > MAX_RESTORED:
         _refuse_copy(head_of(file, _SAMPLE_BYTES), f"{MAX_RESTORED >> 20} MiB")
@@ -71,7 +77,7 @@ def _restored(file: UserFile) -> NotedText:
         return _restore(stream.read())
 
 
-@lru_cache(maxsize=1)  # each run of a file asks
+@lru_cache(maxsize=1)  # Each run of a file needs the same text.
 def _restore(data: bytes) -> NotedText:
     require_text(data)
     if max(data.count(b"\n"), data.count(b"\r")) > MAX_RESTORED_LINES:
@@ -83,7 +89,10 @@ def _restore(data: bytes) -> NotedText:
 
 
 def _refuse_copy(head: bytes, limit: str) -> None:
-    """Raise `IntakeError` if a log that is past `limit` begins as a copy."""
+    """Raise `IntakeError` if the start of an oversized log shows that the log needs repair.
+
+    `limit` describes the exceeded limit for the message.
+    """
     if _restore(head).notes:
         raise IntakeError(
             f"it is a changed copy of a log, with more than {limit}; bring the file that the "
@@ -92,7 +101,7 @@ def _refuse_copy(head: bytes, limit: str) -> None:
 
 
 def _starts(text: str) -> list[int]:
-    """Return where the runs begin: where time starts again."""
+    """Return the index in `text` at which each run starts, which is where the tick returns to 0."""
     starts, searched = [0], 0
     for first in _FIRST_RECORD.finditer(text):
         if _LATER_RECORD.search(text, searched, first.start()):

@@ -1,10 +1,11 @@
-"""Finds the owner of each file in a class, in one way for logs and for programs.
+"""Find out which student owns each file of a class, in the same way for logs and programs.
 
-A grade is only as good as its owner, so the evidence is used in this order:
+A wrong owner means a wrong grade, so the most reliable evidence is used first:
 
 1. A learning platform has named the file (see `by_student`).
 2. A folder has exactly the name, id or login of one student on the roster.
-3. The layout: a folder is one student's, unless it holds the same work twice under two names.
+3. The layout: a folder belongs to one student, unless it contains the same part of the assignment
+   twice, under two different names.
 
 The outermost such folder owns everything in it, whatever the folders inside are called.
 """
@@ -20,36 +21,39 @@ from ringscope.intake.folder_names import is_section, own_part, without_ending
 from ringscope.intake.roll_call import RosterIndex
 from ringscope.intake.trees import FileTree, Student, parent_of, upwards
 
-#: Folders of tools, which are no submissions.
+#: Folders that tools create or use. They are never submissions.
 _IGNORED = {"testcases", "__pycache__", "site-packages", "node_modules"}
 _ASSIGNMENT = re.compile(r"(?i)mp[12]")
-#: How the folders for the parts of one student's work begin.
+#: The start of a folder name for one part of a student's work, such as `mp1` or `test2`.
 _PART = re.compile(r"(?i)mp[12](\b|_)|(test|run|part|case|scenario|log)s?[-_ ]?\d$")
 _SOLUTION = re.compile(r"MP[12]Node\.(cpp|h)$")
 
 
 def count_names(paths: Sequence[str]) -> int:
-    """Return how many different people the folders could be named after, where paths branch."""
+    """Count the different personal names among the entries just below the paths' common folder.
+
+    For example, `class/ann/a.log` and `class/bob/b.log` give 2. Generic names are not counted.
+    """
     depth = len(commonpath(paths).split("/")) if paths and commonpath(paths) else 0
     names = {name for path in paths for name in path.split("/")[depth : depth + 1]}
     return len({own_part(name) for name in names if not _PART.match(name)} - {""})
 
 
 def is_outside_tools(path: str) -> bool:
-    """Return whether a path is not in a folder such as `__pycache__`."""
+    """Return whether no part of a path is a tool's folder, such as `__pycache__`."""
     return _IGNORED.isdisjoint(path.split("/"))
 
 
 class Owners:
-    """The students in the tree of one input.
+    """Finds the folder of each student in one input folder or archive.
 
     Args:
-        tree: The files, after `by_student`.
-        work: The paths of all that can be graded, such as programs or folders with logs.
-        can_be_one_students: Returns whether several paths of `work` have no part of the
-            assignment twice.
+        tree: The files, as returned by `by_student`.
+        work: The paths of everything that can be graded, such as programs or folders with logs.
+        can_be_one_students: A function that returns whether several paths from `work` can belong to
+            one student, because no part of the assignment occurs twice in them.
         origin: The folder or archive that the tree was read from.
-        roster: The enrolled students; it may be empty.
+        roster: The enrolled students. It may be empty.
     """
 
     def __init__(
@@ -73,13 +77,14 @@ class Owners:
             self._children[parent_of(path)].append(path)
 
     def find(self) -> dict[str, Student]:
-        """Return the students by their folders. What lies outside of these has no owner."""
+        """Return the student who owns each folder, by path. Files outside these have no owner."""
         names = {folder: name for folder, name in self._search("") if self._is_work(folder)}
-        if len(names) == 1:  # a folder such as `src` names nobody, but one above it may
+        if len(names) == 1:  # If the folder has a generic name such as `src`, try its parents.
             above = (without_ending(basename(up)) for up in upwards(*names))
             named = (name for name in above if own_part(name) or self._roster.called(name))
             names = dict.fromkeys(names, next(named, ""))
-        # A node that is named alone lacks the files beside it, so it is not its folder's work.
+        # A Python node that is given as a single file lacks the other files in its folder, so it
+        # does not count as the work of that folder's owner.
         is_node = self._origin.suffix == ".py"
         fallback = self._label if is_node else name_owner(self._origin, self._label, self._roster)
         return {
@@ -88,7 +93,7 @@ class Owners:
         }
 
     def _search(self, top: str) -> Iterator[tuple[str, str]]:
-        """Yield the folder and the name of each student, from the first folder that branches."""
+        """Yield the folder and name of each student in `top`, skipping over wrapper folders."""
         children = self._children[top]
         is_named = top in self._tree.students or self._is_enrolled(top) or self._is_group(top)
         if is_named or self._work_in[top] == [top] or not children:
@@ -131,7 +136,7 @@ class Owners:
         return len(names) < 2 and all(map(self._is_student, holding))
 
     def _is_alone(self, top: str) -> bool:
-        """Return whether the folders in `top` are parts and notes, rather than students."""
+        """Return whether the subfolders of `top` belong to one student, and not to several."""
         holding = [child for child in self._children[top] if self._work_in[child]]
         names = {own_part(basename(child)) for child in holding} - {""}
         if len(holding) == 1 and holding == self._work_in[top]:
@@ -147,16 +152,16 @@ class Owners:
         return not names or (len(parts) == len(holding) and (len(names) < 2 or is_numbered))
 
     def _is_work(self, folder: str) -> bool:
-        """Return whether a folder is a student's, and not something kept beside the students."""
+        """Return whether a candidate folder is a student's submission, and not other material."""
         if folder in self._tree.students:
             return True
         others = len(self._find_others(folder))
         if (others > 1 and self._is_enrolled(folder)) or (others and self._is_group(folder)):
-            return False  # it may as well be a section, so staff have to decide
+            return False  # The folder could also be a section, so staff have to decide.
         if self._work_in[folder] == self._work_in[""]:
             return True
         is_named = bool(own_part(basename(folder))) or folder in self._tree.problems
-        if self._tree.downloads:  # work that came by mail
+        if self._tree.downloads:  # Next to a download, this may be work that was sent by email.
             return is_named and bool(self._work_in[folder]) and folder not in self._tree.files
         return bool(self._work_in[folder]) or (is_named and not is_section(basename(folder)))
 
@@ -166,17 +171,21 @@ class Owners:
         if folder in self._above_students:
             return False
         if len(self._roster.called(name)) == 1:
-            return bool(folder) or others < 2  # a class's folder may have that name by chance
+            return bool(folder) or others < 2  # The root folder may match a student by chance.
         return others < 2 and self._roster.is_mentioned_in(name)
 
     def _is_group(self, folder: str) -> bool:
-        """A roster may call sections groups; then each member has the same work."""
+        """Return whether a folder is named after a group on the roster and holds that group's work.
+
+        A roster may also list sections as groups. A section's folder is different in that it has
+        the same part of the assignment from several students.
+        """
         if folder in self._above_students or not self._roster.group(self._name(folder)):
             return False
         return len(self._find_others(folder)) < 2 or self._fits(self._work_in[folder])
 
     def _find_others(self, folder: str) -> set[int]:
-        """Return the other enrolled students after whom folders in this one are named."""
+        """Return the roster indexes of other students whose names appear on folders in `folder`."""
         found: set[int] = set()
         for child in self._children[folder]:
             if self._work_in[child] or not self._work_in[folder]:
@@ -188,12 +197,14 @@ class Owners:
 
 
 def name_owner(origin: Path, name: str, roster: RosterIndex) -> str:
-    """Return who owns all of an input, such as `ann` for ann/mp2 or for ann/read.log.
+    """Return the name of the person who owns a whole input, such as `ann` for ann/mp2.
 
     Args:
-        origin: The input.
-        name: The part of its name that may be a person's.
-        roster: The enrolled students. Only they are looked for in the folders above.
+        origin: The path of the input.
+        name: The part of the input's name that may be a person's name. If it is generic, the two
+            parent folders are tried.
+        roster: The enrolled students. A parent folder must match one of them, unless the input is a
+            folder named `mp1` or `mp2`.
     """
     if own_part(name) or roster.called(name):
         return name
@@ -205,13 +216,18 @@ def name_owner(origin: Path, name: str, roster: RosterIndex) -> str:
 def reconcile_inputs(
     found: Sequence[tuple[Path, Student, object]],
 ) -> dict[tuple[Path, Student], Student]:
-    """Return the students of several inputs, without the attempts that a later one replaces.
+    """Combine the students found in several inputs, and drop attempts that a later one replaces.
 
-    Two inputs may have namesakes, or one student's work twice. Only a roster can tell, so both
-    get the name of their input as a prefix, which the roster ignores.
+    If two inputs have the same name without an id, this may be two people or the same person twice.
+    Only a roster can decide that. So each name gets its input's path as a prefix, which is ignored
+    when names are matched to the roster.
 
     Args:
-        found: The input, the student and the assignment of each submission; None may be any.
+        found: The input, the student and the assignment of each submission. The assignment None
+            stands for any assignment.
+
+    Returns:
+        The student to use for each pair of input and student that still counts.
     """
     attempts, origins = defaultdict(set), defaultdict(set)
     for origin, student, kind in found:

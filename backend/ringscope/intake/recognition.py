@@ -1,4 +1,4 @@
-"""Tells what a file is by its content; the name counts only where the content does not tell."""
+"""Detect the kind of a file from its content, or from its name if the content is inconclusive."""
 
 import re
 import unicodedata
@@ -11,7 +11,7 @@ from ringscope.intake.values import INVISIBLE
 from ringscope.lazy import lazy_pattern
 
 FileKind = Literal["scenario", "lesson", "recording", "node", "log", "counts", "archive", "unknown"]
-#: So many of the first bytes tell the kind of a file.
+#: How many bytes at the start of a file are examined to detect its kind.
 KIND_BYTES = 1 << 16
 KIND_NAMES: dict[FileKind, str] = {
     "scenario": "a scenario",
@@ -22,7 +22,8 @@ KIND_NAMES: dict[FileKind, str] = {
     "counts": "a msgcount.log",
 }
 
-#: In this order: recordings, nodes and lessons may contain a scenario.
+#: A pattern for the content of each kind. The order matters, because recordings, nodes and lessons
+#: may contain a scenario.
 _SIGNS: dict[FileKind, str] = {
     "recording": r'\A\ufeff?(?>([`/#$].*\n)*)[\s\[]*+\{\s*+.*?"event": ?"',
     "node": r"^(from [\w.]++ import |import [\w.]++\r?$|class \w++[(:]|def \w++\()",
@@ -38,7 +39,8 @@ _ENDINGS: dict[FileKind, str] = {
     "log": "log",
 }
 _TEXT_ENDINGS = f"{_ENDINGS['scenario']}|toml|txt"
-#: Signs with a meaning in paths, addresses or lists of names, then controls and invisible signs.
+#: Characters that are not allowed in a name: those that are special in paths, URLs or lists of
+#: names, control characters, and invisible characters.
 _UNFIT = lazy_pattern(
     r"[\0-\x1f!-&*,/:-@\[-^`{-\xa0\u200b\u2028-\u202e\u2060-\u206f\ud800-\udfff\ufeff\ufffe\uffff]+"
 )
@@ -46,7 +48,7 @@ _RECORD = lazy_pattern(r"\d\]\s{1,20}(APP\b|Node\s|[A-Z]+\s+OPERATION|server:|co
 
 
 def kind_of(data: bytes, name: str = "") -> FileKind:
-    """Return the kind of the file that begins with `data`."""
+    """Detect the kind of a file from its first bytes, falling back to the extension of `name`."""
     if found := format_of(data):
         return "archive" if found in ARCHIVE_FORMATS else _kind_by_name(name)
     text = _sample(data)
@@ -55,7 +57,7 @@ def kind_of(data: bytes, name: str = "") -> FileKind:
 
 
 def is_log(data: bytes) -> bool:
-    """Return whether a file begins as a dbg.log, and not as a text that quotes a few records."""
+    """Return whether `data` is the start of a dbg.log. Text that quotes a few records is not."""
     if format_of(data):
         return False
     text = _sample(data)
@@ -69,12 +71,15 @@ def is_log(data: bytes) -> bool:
 
 
 def is_recording(text: str) -> bool:
-    """Return whether a text begins with an event."""
+    """Return whether `text` starts like the recording of a run, which is JSON with events."""
     return re.match(_SIGNS["recording"], text) is not None
 
 
 def code_in(text: str) -> str | None:
-    """Return a sentence on a text that is code, which may well contain a scenario; else None."""
+    """Return an error message if a supposed scenario is Python code or a notebook, or else None.
+
+    The message is worded to follow the file's name.
+    """
     if re.match(r"\ufeff?\s*+\{", text) and re.search(r'"cell_type"\s*:|"nbformat"\s*:', text):
         return "is a Jupyter notebook, not a scenario; save the cell with its node as a .py file"
     if re.search(_SIGNS["node"], text, re.MULTILINE):
@@ -83,19 +88,19 @@ def code_in(text: str) -> str | None:
 
 
 def file_stem(name: str) -> str:
-    """Return the name of a file without folders and known endings, with its accents composed."""
+    """Return a file name without its folders and text extensions such as `.conf`, in NFC form."""
     base = unicodedata.normalize("NFC", re.split(r"[/\\]", name)[-1])
     return re.sub(rf"(?i)(\.({_TEXT_ENDINGS})){{1,3}}\Z", "", base)
 
 
 def clean_name(name: str) -> str:
-    """Return a valid name for the scenario or lesson in the file `name`.
+    """Derive a valid name for a scenario or lesson from the file name `name`.
 
-    The result is the `file_stem` if that is valid. A valid name may be in any script, and has no
-    character that Windows forbids in the name of a folder.
+    Folders and text extensions are removed, unsafe characters become `-`, and the result is cut to
+    64 characters. It may use any alphabet, but no character that Windows forbids in a folder name.
     """
     kept = _UNFIT.sub("-", file_stem(name)).lstrip(" .-")[:64].rstrip(" .")
-    # With such an ending, the name would be shortened again or be taken for code.
+    # If the name still had such an extension, it would be shortened again or be mistaken for code.
     return re.sub(rf"(?i)\.(?=({_TEXT_ENDINGS}|py)$)", "-", kept) or "unnamed"
 
 

@@ -1,4 +1,4 @@
-"""Finds people on a roster, by all that a platform, a folder or staff may call them."""
+"""Match the names and ids from platforms, folders and corrections to the students on a roster."""
 
 import re
 from collections import Counter, defaultdict
@@ -11,9 +11,14 @@ from ringscope.intake.trees import Member, Student
 
 
 class RollCall(NamedTuple):
-    """`known`: those who handed in, with the `members` that the roster has for them.
+    """The result of matching the submitters to a roster.
 
-    left: those whose id the platform's roster does not have, so that they can be nobody else.
+    Attributes:
+        known: Maps each submitter to a copy whose `members` are filled in from the roster.
+        missing: The students on the roster who submitted nothing.
+        unknown: The submitters who were not found on the roster, except those in `left`.
+        left: The submitters whose Canvas id is not on a Canvas roster. They cannot be an enrolled
+            student under another name, so they have presumably left the course.
     """
 
     known: dict[Student, Student]
@@ -23,7 +28,7 @@ class RollCall(NamedTuple):
 
 
 def call_roll(roster: Roster, handed_in: Iterable[Student]) -> RollCall:
-    """Find those who handed in on the roster.  Who fits two students is unknown."""
+    """Match the submitters to the roster. A name that fits several students counts as unknown."""
     students = [*dict.fromkeys(handed_in)]
     index, known = RosterIndex(roster), {}
     index.learn_assignment([who.name for one in students for who in one.people])
@@ -39,14 +44,16 @@ def call_roll(roster: Roster, handed_in: Iterable[Student]) -> RollCall:
         members: list[Member] = []
         for member in student.people:
             places = index.places(member)
-            # A namesake has another id than the one with which that student has handed in.
+            # If the matched student has already submitted under their own id, then a submitter with
+            # a different id is another person with the same name.
             is_taken = len(places) == 1 and (member.platform, places[0]) in proven
             places = [] if is_taken and member.id and not index.by_id(member) else places
             present.update(places)
             if not places:
                 has_id = member.platform == roster.platform == "Canvas" and member.id.isdecimal()
                 strangers[label_of(member)] = has_id
-                members.append(member._replace(platform=""))  # its id may be another's there
+                # Clear the platform, because the id may belong to someone else there.
+                members.append(member._replace(platform=""))
             elif roster.platform or len(places) > 1 or not member.id:
                 found = (roster.students[place] for place in places)
                 members += (Member(one.name, one.id, roster.platform) for one in found)
@@ -54,13 +61,16 @@ def call_roll(roster: Roster, handed_in: Iterable[Student]) -> RollCall:
                 members.append(member)
         known[student] = student._replace(members=tuple(members))
     absent = [label_of(one) for place, one in enumerate(roster.students) if place not in present]
-    # With more strangers than students, it is the roster of another course.
+    # If more submitters are unmatched than matched, the roster is probably for another course.
     left = [who for who, has_id in strangers.items() if has_id and len(present) >= len(strangers)]
     return RollCall(known, absent, [who for who in strangers if who not in left], left)
 
 
 class RosterIndex:
-    """The places of the students of a roster, by all that they may be called."""
+    """Looks up the students on a roster by name, id, login, email address or group.
+
+    The lookups return indexes into `roster.students`.
+    """
 
     def __init__(self, roster: Roster | None) -> None:
         self._roster = roster = roster or Roster(())
@@ -81,14 +91,17 @@ class RosterIndex:
                     table[key].add(place)
 
     def learn_assignment(self, folders: Sequence[str]) -> None:
-        """Find the words that most folders have around a student, as in `kv-store-ann`."""
+        """Detect a common prefix or suffix in folder names, such as `kv-store-` in `kv-store-ann`.
+
+        Later calls of `places` ignore this part of a name.
+        """
         names = [folder.rpartition("/")[2] for folder in sorted(folders)]
         fitting = Counter(
             around
             for name in names
             if not self.called(name)
             for around, rest in _splits(name)
-            # In `ann_bob`, neither name is that of the assignment.
+            # In `ann_bob`, both parts are students, so neither is the assignment's name.
             if (self.called(rest) or self.group(rest)) and not self.called(around.strip("-"))
         )
         for around, times in fitting.most_common(1):
@@ -97,7 +110,10 @@ class RosterIndex:
                 self._around = around
 
     def places(self, who: Member) -> list[int]:
-        """Return the student who is meant, all of a group, or nobody."""
+        """Return the roster index of the submitter `who`, or of all members if `who` is a group.
+
+        The list is empty if nobody matches, or if the name is ambiguous.
+        """
         name = who.name.rpartition("/")[2]
         shorter = re.sub(r"(?i)^mp[12][-_ ]|[-_ ]mp[12]$", "", name)
         names = name, dict(_splits(name)).get(self._around, shorter)
@@ -105,32 +121,35 @@ class RosterIndex:
             is_also_person = not who.platform and self.called(name) not in ([], group)
             return [] if is_also_person else group
         if who.platform and who.platform == self._roster.platform:
-            # Moodle writes the number of a group just as that of a participant.
+            # Moodle's group ids look like its participant ids, so the name has to match too.
             found = self._ids.get(who.id, set())
             return [place for place in found if who.platform != "Moodle" or self._is(place, name)]
         fitting = self.by_id(who) or self.called(names[0]) or self.called(names[1])
-        if not fitting and who.platform == "Brightspace":  # some schools add the user's name
+        if not fitting and who.platform == "Brightspace":  # Some schools add the login to the name.
             fitting = [*{place for part in name.split(" - ") for place in self.called(part)}]
         return fitting if len(fitting) == 1 else []
 
     def by_id(self, who: Member) -> list[int]:
-        """Return all who have this id, in any column."""
+        """Return the roster indexes of the students who have the id of `who`.
+
+        If `who` and the roster are not from the same platform, any id column can match.
+        """
         if who.platform == self._roster.platform != "":
             return [*self._ids.get(who.id, ())]
-        # The numbers of these platforms are in no other table.
+        # The ids of these platforms are internal, so they never occur in a roster from elsewhere.
         has_id = who.platform not in ("Moodle", "Brightspace")
         return [*self._exact.get(who.id.casefold(), ())] if has_id else []
 
     def is_mentioned_in(self, name: str) -> bool:
-        """Return whether a name begins or ends with that of a student."""
+        """Return whether `name` starts or ends with a student's name or login, as in `mp1-ann`."""
         return any(self.called(rest) for _, rest in _splits(name) if not rest.isdecimal())
 
     def called(self, name: str) -> list[int]:
-        """Return all who have this name, id or address."""
+        """Return the roster indexes of all students with this name, id, login or email address."""
         return sorted(self._exact.get(name.casefold()) or self._aliases.get(_key(name)) or ())
 
     def group(self, name: str) -> list[int]:
-        """Return the members of the group that has this name; nobody if two groups have it."""
+        """Return the roster indexes of a group's members, or `[]` if no single group has `name`."""
         found = sorted(self._groups.get(_key(name), ()))
         return found if len({_key(self._roster.students[n].group) for n in found}) == 1 else []
 
@@ -141,12 +160,15 @@ class RosterIndex:
 
 
 def label_of(who: Member | Enrolled) -> str:
-    """Return the name, with the id if that says more."""
+    """Return a display name such as `Ann Lee (1234)`, omitting an id that is empty or the name."""
     return who.name if who.id in ("", who.name) else f"{who.name} ({who.id})"
 
 
 def _splits(name: str) -> Iterator[tuple[str, str]]:
-    """Yield each beginning and each end of a name, with the rest."""
+    """Yield every way to split `name` at a separator, as pairs of a prefix or suffix and the rest.
+
+    For example, `mp1_ann` gives `("mp1-", "ann")` and `("-ann", "mp1")`.
+    """
     for sign in re.finditer("[-_ ]", name):
         before, after = name[: sign.start()], name[sign.end() :]
         yield f"{before}-", after
@@ -154,9 +176,10 @@ def _splits(name: str) -> Iterator[tuple[str, str]]:
 
 
 def _key(name: str) -> str:
-    """Return a name without case, accents and signs, but with a short number at its end apart.
+    """Return a lookup key for a name that ignores case, accents and punctuation.
 
-    Systems number the copies of a folder in this way, so `ab (2)` must not be the login `ab2`.
+    A short number at the end stays separate. Operating systems number the copies of a folder in
+    this way, so `ab (2)` must not match the login `ab2`.
     """
     found = re.fullmatch(r"(.*?)[\W_]+(\d\d?)\W*", name)
     return f"{plain_key(found[1])} {found[2]}" if found else plain_key(name)
@@ -167,6 +190,6 @@ def _keys(*names: str) -> list[str]:
 
 
 def _name_keys(name: str) -> Iterator[str]:
-    """Yield the name with any of its words first, as in `Ann Lee` and `Lee, Ann`."""
+    """Yield a lookup key for each rotation of a name's words, so `Ann Lee` matches `Lee, Ann`."""
     words = re.split(r"\W+", name)[:8]
     return filter(None, (plain_key("".join(words[n:] + words[:n])) for n in range(len(words))))

@@ -1,4 +1,4 @@
-"""Who takes a course: a grade book that a platform has exported, or any table or list of names."""
+"""Read the list of a course's students from a platform's export, any table, or a list of names."""
 
 import csv
 import re
@@ -12,7 +12,8 @@ from msgspec.structs import replace
 from ringscope.intake.files import IntakeError
 from ringscope.intake.tables import plain_key, rows_of, table_text
 
-#: The headings of each column, as plain keys; the first that a table has counts.
+#: The possible headings of each column, normalised by `plain_key`. The first one listed here that
+#: occurs in the table is used.
 _HEADINGS = {
     "name": "student fullname name studentname vollstandigername",
     "first": "firstname givenname first vorname prenom nombre",
@@ -32,16 +33,17 @@ _IDS = {
     *("sisuserid", "sisloginid", "loginid", "userid", "emailaddress", "emailadresse", "mail"),
     *("githubusername", "github", "studentrepositoryname"),
 }
-#: Those that tell the row of headings from titles; in a list, Sid is a student.
+#: The headings that identify the heading row. "sid" is excluded, because Sid may be a first name.
 _KNOWN = _IDS.union(*map(str.split, _HEADINGS.values())) - {"sid"}
 _STAFF = re.compile(r"(?i)instructor|teacher|ta|reader|observer|staff")
-#: Rows that are nobody, as plain keys.
+#: The names of rows that are not students, normalised by `plain_key`.
 _POINTS_ROW, _NOBODY = "pointspossible", ("studenttest", "teststudent", "total", "average")
 #: Canvas writes the id of an assignment after its title.
 _ASSIGNMENT = re.compile(r"\(\d+\)$")
-#: How Moodle numbers a participant in any language, and how it writes full marks.
+#: Patterns for Moodle's participant id in any language, such as `Participant 12`, and its full
+#: marks.
 _PARTICIPANT, _FULL_MARKS = re.compile(r"([^\W\d][^\d@]*)\d+"), re.compile(r"\d+[.,]\d\d+")
-#: `Ann Lee <ann@example.edu>`, as programs for mail list people.
+#: The address in an email recipient such as `Ann Lee <ann@example.edu>`.
 _ADDRESSEE = re.compile(r"[<(\[](?:mailto:)?([^\s<>()\[\]@]+@[^\s<>()\[\]@]+)[>)\]]")
 #: The answer in Moodle's column "Grade can be changed" for a locked grade, in common languages.
 _NO = re.compile(
@@ -54,12 +56,13 @@ _TITLE = re.compile(
 
 
 class Enrolled(msgspec.Struct, frozen=True):
-    """A student of a roster.
+    """A student on a roster.
 
-    aliases: other ids, such as a login.
-    modified: when Moodle's grade last changed, in its words.
-    grades: those that the platform has, by the heading of their column; "": none yet.
-    is_locked: Moodle does not let the grade be changed.
+    Attributes:
+        aliases: All of the student's ids, such as a login or an email address.
+        modified: The time when the grade in Moodle last changed, as Moodle wrote it.
+        grades: The existing grades on the platform, by column heading. "" means not graded yet.
+        is_locked: Whether Moodle prevents changes to the grade.
     """
 
     name: str
@@ -73,7 +76,10 @@ class Enrolled(msgspec.Struct, frozen=True):
 
 
 class MoodleWords(msgspec.Struct, frozen=True):
-    """The words of a grading worksheet; Moodle imports only those of its user's language."""
+    """The column headings and the id prefix of a Moodle grading worksheet.
+
+    Moodle imports a worksheet only if these are in the user's language, so exports reuse them.
+    """
 
     identifier: str = "Identifier"
     name: str = "Full name"
@@ -85,9 +91,10 @@ class MoodleWords(msgspec.Struct, frozen=True):
 class Roster(msgspec.Struct, frozen=True):
     """The students of a course.
 
-    platform: whose ids they have: Canvas, Moodle, or "".
-    maxima: the platform's full marks, by the heading of each column of grades; "": not known.
-    If Moodle grades by a scale, these are the words of the scale, a line each.
+    Attributes:
+        platform: The platform that the ids belong to: "Canvas", "Moodle", or "" if unknown.
+        maxima: The platform's full marks for each grade column, by heading, or "" if unknown. If
+            Moodle grades by a scale, the value has the words of the scale, one per line.
     """
 
     students: Sequence[Enrolled]
@@ -97,14 +104,17 @@ class Roster(msgspec.Struct, frozen=True):
 
 
 def read_roster(path: Path) -> Roster:
-    """Read a table with commas, semicolons or tabs, or a name per line; raises `IntakeError`."""
+    """Read a roster from a table separated by commas, semicolons or tabs, or from a list of names.
+
+    Raises `IntakeError` if the file cannot be parsed or lists no student.
+    """
     try:
         roster = _parse(table_text(path))
     except (IntakeError, csv.Error) as error:
         raise IntakeError(f"{path.name}: {error}") from None
     if not roster.students:
         raise IntakeError(f"{path.name}: it names no student; export the grade book as CSV")
-    # Namesakes without an id differ only in their login or address, which then serves as one.
+    # If students share a name and have no id, we use their login or email address as the id.
     names = Counter(student.name for student in roster.students if not student.id)
     students = [
         replace(student, id=min({*student.aliases} - {student.name}))
@@ -134,15 +144,16 @@ def _parse(text: str) -> Roster:
     graded = [n for n, title in enumerate(titles) if is_canvas and _ASSIGNMENT.search(title)]
     if platform == "Moodle" and places["grade"] is not None:
         graded = [places["grade"]]
-    # Whether a grade can be changed follows the maximum, or the state of the marking after that.
+    # The column "Grade can be changed" follows the maximum, possibly after a column for marking
+    # state.
     after = places["maximum"] if platform == "Moodle" else None
     locks = slice(0) if after is None else slice(after + 1, after + 3)
     students, maxima, words = [], {titles[place]: "" for place in graded}, MoodleWords()
     for row in rows:
         cell = {what: "" if place is None else row[place] for what, place in places.items()}
         ids = (one for key, one in zip(headings, row, strict=False) if key in _IDS or "@" in one)
-        aliases = [one.removeprefix("#") for one in ids if one]  # Brightspace writes #1234
-        known_as = re.sub(r"^#|(?<=\d)\.0$", "", cell["id"])  # a script's table has 1234.0
+        aliases = [one.removeprefix("#") for one in ids if one]  # Brightspace writes #1234.
+        known_as = re.sub(r"^#|(?<=\d)\.0$", "", cell["id"])  # A script may write 1234.0.
         grades = {titles[n]: row[n] for n in graded}
         name = cell["name"] or f"{cell['first']} {cell['last']}".strip()
         name = name or next(filter(None, [known_as, *aliases]), "")
@@ -161,10 +172,11 @@ def _parse(text: str) -> Roster:
 
 
 def _places_of_worksheet(titles: Sequence[str], rows: Sequence[Sequence[str]]) -> dict[str, int]:
-    """Return the columns of Moodle's grading worksheet in any language; none of another table.
+    """Locate the columns of a Moodle grading worksheet in any language, by its layout.
 
-    It begins with participants and their names.  The grade stands before the full marks, which are
-    the same in all rows, and its time is the last heading with brackets.
+    The worksheet starts with the participant's id and name. The grade comes just before the full
+    marks, which are the same in all rows. The time of the grade is the last heading that ends in
+    parentheses. Returns the index of each column, or `{}` if the table has a different layout.
     """
     own = [row for row in rows if _PARTICIPANT.fullmatch(row[0])]
     bracketed = [n for n, title in enumerate(titles) if re.search(r"\D[)\uff09]$", title)]
@@ -189,7 +201,7 @@ def _words(
 
 
 def _addressees(text: str) -> Iterator[Enrolled]:
-    """Yield the people of a list in which some have an address after their name."""
+    """Yield the people in a list such as `Ann Lee <ann@example.edu>`, or nobody for other text."""
     if not _ADDRESSEE.search(text):
         return
     for line in _without_titles([[line] for line in text.splitlines() if plain_key(line)]):

@@ -1,4 +1,4 @@
-"""Gives each student a folder in the downloads of learning platforms."""
+"""Rearrange the downloads of learning platforms so that each student has one folder."""
 
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
@@ -9,15 +9,18 @@ from ringscope.intake.downloads import Download, Entry, download_in, is_paper
 from ringscope.intake.files import DiskFile
 from ringscope.intake.trees import FileTree, open_tree, parent_of, upwards
 
-#: A download lies within at most this many folders.
+#: How many levels of folders are searched for a download.
 _MAX_DEPTH = 8
 
 
 def group_inputs(paths: Sequence[Path], tables: Sequence[Path]) -> dict[Path, list[str]]:
-    """Return the inputs of a command, each with the entries to read if it is only a part.
+    """Group a command's path arguments into inputs, leaving out the staff's `tables`.
 
-    A shell turns `download/*` into the platform's files, whose names only make sense together.
-    Those become one input again. The staff's `tables` are no input.
+    A shell expands `download/*` into separate files, but a learning platform's file names can only
+    be recognised together. Such files are merged back into one input, their parent folder.
+
+    Returns:
+        For each input, the names of the entries to read in it. An empty list means all of it.
     """
     siblings: dict[Path, list[Path]] = defaultdict(list)
     for path in dict.fromkeys(paths):
@@ -35,7 +38,10 @@ def group_inputs(paths: Sequence[Path], tables: Sequence[Path]) -> dict[Path, li
 
 
 def open_input(path: Path, only: Sequence[str], tables: Sequence[Path]) -> FileTree:
-    """Return the tree of an input of `group_inputs`, without the staff's `tables` in it."""
+    """Read one input from `group_inputs` as a tree, leaving out the staff's `tables`.
+
+    `only` lists the entries of the folder to read. If it is empty, everything is read.
+    """
     tree = open_tree(path, only=only)
     for table in map(Path.resolve, tables):
         if table.is_relative_to(path.resolve()):
@@ -44,9 +50,10 @@ def open_input(path: Path, only: Sequence[str], tables: Sequence[Path]) -> FileT
 
 
 def by_student(tree: FileTree) -> FileTree:
-    """Return `tree` with `students`, each with a folder in which files have their own names.
+    """Return a copy of `tree` in which each student of a platform's download has one folder.
 
-    Folders that the platform made keep their names.  Of several attempts the last one counts.
+    Files get back the names that the students gave them, and `students` and `downloads` are filled
+    in. Folders that the platform created keep their names. Only a student's last attempt is kept.
     """
     children = defaultdict(list)
     for path in sorted({*tree.files, *tree.folders}):
@@ -76,9 +83,10 @@ def by_student(tree: FileTree) -> FileTree:
 def _downloads(
     tree: FileTree, children: Mapping[str, Sequence[str]], folder: str, is_whole: bool
 ) -> list[Download]:
-    """Return the downloads that `folder` consists of.
+    """Find the platform downloads in `folder` and its subfolders.
 
-    is_whole: nothing beside the folder suggests that it is one student's.
+    `is_whole` is false if the neighbours of `folder` suggest that it may be one student's work.
+    Then stronger evidence is needed.
     """
     if folder.count("/") >= _MAX_DEPTH:
         return []
@@ -98,13 +106,16 @@ def _downloads(
         if students <= others or (others and not is_whole):
             return []
         platforms = {one.platform for some in each for one in some}
-    # Beside a download, a folder with a single late student is one, too.
+    # Next to a download, a folder with a single late student also counts as a download.
     inner = (one for path in folders for one in _downloads(tree, children, path, True))
     return [*filter(None, [own]), *(one for one in inner if one.platform in platforms)]
 
 
 def _moves(download: Download, tree: FileTree, grouped: FileTree) -> dict[str, str | None]:
-    """Return the new path of each entry, None if it does not count; add students to `grouped`."""
+    """Return the new path of each entry of a download, or None for an entry that is dropped.
+
+    This also adds the download's students, and notes on their attempts, to `grouped`.
+    """
     by_id: dict[object, dict[str, Entry]] = defaultdict(dict)
     for path, entry in download.entries.items():
         by_id[path if download.platform == "Gradescope" else entry.student[:2]][path] = entry

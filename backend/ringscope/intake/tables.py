@@ -1,4 +1,4 @@
-"""Reads a table as platforms export it and spreadsheets save it."""
+"""Read CSV tables from learning platforms and spreadsheets, detecting delimiter and heading row."""
 
 import csv
 import re
@@ -14,34 +14,35 @@ from ringscope.intake.unwrapping import unwrap
 
 #: The largest table, in bytes.
 MAX_TABLE = 20 << 20
-#: The headings are among this many first lines.
+#: How many lines at the start of a file are searched for the heading row.
 _TITLE_LINES = 20
 _DELIMITERS = ",;\t|"
 
 
 class Row(NamedTuple):
-    """The cells of a row, without blanks around them, and its last line in the file."""
+    """A table row, with its stripped cells and the number of the line on which it ends."""
 
     line: int
     cells: list[str]
 
 
 def plain_key(text: str) -> str:
-    """Return what all spellings of a name share: its letters and digits, without accents."""
+    """Reduce text to its lowercase letters and digits, without accents, for comparisons."""
     return "".join(filter(str.isalnum, unicodedata.normalize("NFKD", text).casefold()))
 
 
 def table_text(path: Path) -> str:
-    """Return the text of a table's file; raises `IntakeError`."""
+    """Read a table file as text, logging any guessed encoding. May raise `IntakeError`."""
     text = read_file(path, MAX_TABLE).reported(path.name)
     return text if '"' in text else unwrap(text).text
 
 
 def rows_of(text: str, headings: Collection[str]) -> list[Row]:
-    """Return the rows that are not empty, without the titles above the table; raises `csv.Error`.
+    """Parse a table into its non-empty rows, skipping any title lines above the heading row.
 
-    The first is the row with the most `headings`, which are plain keys.  If no row has any, it is
-    the first of those with the most cells.
+    The heading row is the one that contains most of the expected `headings`, which must be
+    normalised by `plain_key`. If no row has any, it is the first row with the most cells. A plain
+    list with fewer than three columns is read from its first line. May raise `csv.Error`.
     """
     text = re.sub(r'\A(\s*)"?sep=.(?:"|\b|(?=\s))', r"\1", text)
     best, start, delimiter = (-1, -1), 0, ","
@@ -51,7 +52,8 @@ def rows_of(text: str, headings: Collection[str]) -> list[Row]:
             known = len({plain_key(cell) for cell in cells}.intersection(headings))
             if cells and (merit := (known, len(cells))) > best:
                 best, start, delimiter = merit, number, sign
-    if best < (0, 3):  # a list, in which a longer line is a name with a comma
+    # This is a plain list, in which a line with two cells is a name with a comma.
+    if best < (0, 3):
         start = 0
     lines = islice(StringIO(text, newline=""), start, None)
     table = csv.reader(lines, delimiter=delimiter, skipinitialspace=True)
@@ -60,5 +62,5 @@ def rows_of(text: str, headings: Collection[str]) -> list[Row]:
 
 
 def _bare(cell: str) -> str:
-    """Take off the marks that keep a spreadsheet from reading digits as a number."""
+    """Strip a cell, and remove the `="..."` or `'` with which spreadsheets mark digits as text."""
     return re.sub(r"""\A(?:="(.*)"|'(\d+))\Z""", r"\1\2", cell.strip())

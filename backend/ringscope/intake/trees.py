@@ -1,4 +1,4 @@
-"""The files of a folder, an archive or an upload as one tree, in which archives are folders."""
+"""Present a folder, an archive or an upload as one tree of files, in which archives are folders."""
 
 import os
 import shutil
@@ -21,12 +21,12 @@ from ringscope.intake.archives import (
 )
 from ringscope.intake.files import DiskFile, IntakeError, UserFile, is_of_the_machine
 
-#: A folder with more files is an error: no class submits as many.
+#: The maximum number of files in an input folder. No real class submits this many.
 MAX_FILES = 500_000
 
 
 class Member(NamedTuple):
-    """Somebody who gets the grade of a submission; `id` is that of `platform`."""
+    """A person who gets the grade of a submission. `id` is the person's id on `platform`."""
 
     name: str
     id: str
@@ -34,16 +34,21 @@ class Member(NamedTuple):
 
     @property
     def key(self) -> tuple[str, str]:
-        """What identifies the person. A name may change between two downloads; an id does not."""
+        """A key that identifies the person: the platform and id if known, or else the name and id.
+
+        The id is preferred because a name may change between two downloads.
+        """
         return self.platform if self.platform and self.id else self.name, self.id
 
 
 class Student(NamedTuple):
-    """Who made a submission, as a learning platform says; `id` is the platform's.
+    """The student or group that made a submission.
 
-    members: those of a group, or the student as a roster has it.
-    attempt: when it was handed in, as a text that sorts by time; "" if the platform does not say.
-    task: the platform's title or id of the assignment, if it has attempts.
+    Attributes:
+        id: The id on the learning platform, or "" if it is unknown.
+        members: The members of a group, or the student as listed on the roster. It may be empty.
+        attempt: The time of submission as sortable text, or "" if the platform does not provide it.
+        task: The platform's title or id for the assignment, if the platform records attempts.
     """
 
     name: str
@@ -56,23 +61,25 @@ class Student(NamedTuple):
 
     @property
     def key(self) -> tuple[tuple[str, str], ...]:
-        """What identifies all who get the grade."""
+        """A key that identifies the submitter. It consists of the keys of all `people`."""
         return tuple(person.key for person in self.people)
 
     @property
     def people(self) -> tuple[Member, ...]:
-        """All who get the grade."""
+        """The people who get the grade: the members of the group, or the single student."""
         return self.members or (Member(self.name, self.id, self.platform),)
 
 
 @dataclass
 class FileTree:
-    """Files and folders by their paths, which have slashes and never lead out; the root is "".
+    """Files and folders, by relative path. Paths use `/` and stay within the root, which is "".
 
-    problems: why an archive or a linked folder within was not opened; it is an empty folder.
-    notes: sentences that say what was assumed about a folder and all in it.
-    students: by their folders, after `by_student`.
-    downloads: the platform of each folder that is a download, after `by_student`.
+    Attributes:
+        problems: The reason why a nested archive or a linked folder was not opened, by path. It
+            appears in the tree as an empty folder.
+        notes: Sentences about assumptions that apply to a folder and its content, by path.
+        students: The owner of each student folder. `by_student` fills this in.
+        downloads: The learning platform of each downloaded folder. `by_student` fills this in.
     """
 
     files: dict[str, UserFile] = field(default_factory=dict)
@@ -83,13 +90,13 @@ class FileTree:
     downloads: dict[str, str] = field(default_factory=dict)
 
     def add(self, path: str, file: UserFile | None = None) -> None:
-        """Add a file, or else a folder, and the folders above it."""
+        """Add `file` at `path`, or a folder if `file` is None. Parent folders are added too."""
         if file is not None:
             self.files[path] = file
         self.folders.update(filter(None, upwards(path if file is None else parent_of(path))))
 
     def discard(self, path: str) -> None:
-        """Take out a file, or a folder with all in it."""
+        """Remove a file, or a folder and its content, from the tree."""
         self.files = {one: file for one, file in self.files.items() if path not in upwards(one)}
         self.folders = {one for one in self.folders if path not in upwards(one)}
 
@@ -98,7 +105,10 @@ class FileTree:
         return [note for folder in upwards(path) for note in self.notes.get(folder, ())]
 
     def write(self, target: Path, folder: str = "") -> None:
-        """Write the files of `folder` as new files in `target`; raises `IntakeError`, `OSError`."""
+        """Copy the files under `folder` to the directory `target`, keeping their relative paths.
+
+        Existing files are not overwritten. Raises `IntakeError` or `OSError` on failure.
+        """
         target.mkdir(parents=True, exist_ok=True)
         prefix = folder and f"{folder}/"
         for path, file in self.files.items():
@@ -112,12 +122,12 @@ class FileTree:
 
 
 def parent_of(path: str) -> str:
-    """Return the folder of a path in a tree."""
+    """Return the parent folder of a path in a `FileTree`. The root is ""."""
     return path.rpartition("/")[0]
 
 
 def upwards(path: str) -> Iterator[str]:
-    """Yield a path in a tree and each folder above it, the root last."""
+    """Yield `path` and then each of its parent folders, ending with the root, which is ""."""
     while path:
         yield path
         path = parent_of(path)
@@ -125,10 +135,15 @@ def upwards(path: str) -> Iterator[str]:
 
 
 def open_tree(path: Path, limits: ZipLimits | None = None, only: Collection[str] = ()) -> FileTree:
-    """Return what is in a folder or archive, or else the one file; raises `IntakeError`, `OSError`.
+    """Return the tree of a folder, an archive or a single file, with nested archives opened.
 
-    limits: for each archive on the disk.
-    only: the entries of a folder that are read; none: all.
+    Args:
+        limits: The limits for unpacking. They apply separately to each archive on disk.
+        only: The names of the folder's entries to read. If it is empty, all are read.
+
+    Raises:
+        IntakeError: If `path` is missing, too large, a pipe or device, or an unusable archive.
+        OSError: If `path` cannot be read.
     """
     tree, limits = FileTree(), limits or ZipLimits()
     if path.is_dir():
@@ -150,10 +165,14 @@ def open_tree(path: Path, limits: ZipLimits | None = None, only: Collection[str]
 
 
 def uploaded_tree(files: Mapping[str, Path], limits: ZipLimits | None = None) -> FileTree:
-    """Return the tree of uploaded files; an archive that comes alone is its root.
+    """Return the tree of uploaded files. If the upload is one archive, its content is the root.
 
-    files: by the name from the browser, which is never opened as a path.  limits: for all together.
-    Raises `IntakeError` for a name that could be harmful, and if the only archive cannot be opened.
+    Args:
+        files: The stored files, by the name that the browser sent. That name is never opened.
+        limits: The limits for unpacking. They apply to all archives together.
+
+    Raises:
+        IntakeError: If a name is unsafe or repeated, or if the only file is an unusable archive.
     """
     tree = FileTree()
     for given, path in files.items():
@@ -212,7 +231,7 @@ def _archives(files: Mapping[str, UserFile]) -> list[tuple[str, UserFile]]:
 
 
 def _without_ending(tree: FileTree, path: str) -> str:
-    """Return the path of an archive without `.zip` or the like, unless that is taken."""
+    """Remove the archive extension from `path`, unless the result is already in use or hidden."""
     short = ARCHIVE_ENDING.sub("", path)
     return path if short in tree.files or short in tree.folders or is_hidden(short) else short
 
@@ -220,7 +239,10 @@ def _without_ending(tree: FileTree, path: str) -> str:
 def _open_within(
     tree: FileTree, path: str, allowance: Allowance, depth: int, keep_ending: bool = False
 ) -> None:
-    """Replace an archive in `tree` by its content, or by a problem: the others still count."""
+    """Replace the archive at `path` in `tree` by its content.
+
+    If the archive is unusable, record a problem instead, so that the other files can still be read.
+    """
     folder = path if keep_ending else _without_ending(tree, path)
     try:
         _unpack(tree, tree.files.pop(path), path, folder, allowance, depth)

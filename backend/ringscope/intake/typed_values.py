@@ -1,4 +1,4 @@
-"""Chooses the readers of `ringscope.intake.values` by a type annotation."""
+"""Parse typed text with the reader from `ringscope.intake.values` that suits a type annotation."""
 
 from contextlib import suppress
 from typing import Any
@@ -9,10 +9,11 @@ from ringscope.intake.values import UnreadableError, read_choice, read_flag, rea
 
 
 def read_as(value: object, annotation: Any) -> object:
-    """Return `value` with each text read that stands for a number, yes or no, or a choice.
+    """Convert the strings in `value` to the numbers, booleans or choices that `annotation` expects.
 
-    Raises `UnreadableError` for a single text.  Within tables, what cannot be read stays as it is,
-    so that `msgspec` names its place.
+    Lists and the dicts for msgspec structs are converted recursively. An invalid string raises
+    `UnreadableError`, unless it is inside a dict. There it is left unchanged, so that msgspec can
+    later report the error with its location.
     """
     return _read(value, inspect.type_info(annotation))
 

@@ -1,4 +1,4 @@
-"""Takes off what a terminal, a chat, a mail or a spreadsheet has put around a text."""
+"""Remove the decoration that text picks up when it is copied from a terminal, chat or email."""
 
 import re
 from collections.abc import Callable, Sequence
@@ -10,18 +10,19 @@ from ringscope.intake.values import ZERO_WIDTH
 from ringscope.lazy import lazy_pattern
 from ringscope.phrasing import join_words
 
-#: Colours, also as a pager shows them; movements of the cursor, and titles of the window.
+#: Terminal escape codes for colours (also as a pager shows them), cursor moves and window titles.
 TERMINAL_CODES = lazy_pattern(
     r"\x1b(\[[0-9;:?]{0,40}[A-Za-z]|\][^\x07\x1b\n]{0,200}\x07|\(B)|(\^\[|ESC|␛)\[[0-9;]{0,40}[mK]"
 )
-#: Of Word, web pages and mainframes.
+#: The line breaks of Word, web pages and mainframes.
 OTHER_BREAK = lazy_pattern("[\v\x85\u2028\u2029]")
-#: Of chats and forums, and the frame of `bat`.
+#: A code fence from a chat or forum, or a line of the frame that the `bat` command draws.
 _FENCE = lazy_pattern(
     r"\s*+((```|~~~)[`~]*+ ?\w*|\{(code(:\w+)?|noformat)\}|\[/?code\]|(</?(pre|code)>)+"
     r"|[─┬┼┴]+|│ File: .*)\s*"
 )
-#: A prompt alone or with a command that shows or writes a file, or what such a command adds.
+#: A shell prompt, optionally with a command that shows or writes a file. It also matches the extra
+#: lines that such commands print.
 _PROMPT = lazy_pattern(
     r"(?P<prompt>(\(\S+\) )?([$%\u276f]|\[?[\w.-]+@[\w.-]++[^$#%]*[$#%]|(PS |[A-Z]:\\)[^>]*>"
     r"|[\w-]++:\S++ \w++\$|(ba)?sh-[\d.]++[$#]|➜ ++\S++( git:\S++)?( ✗)?))"
@@ -29,7 +30,7 @@ _PROMPT = lazy_pattern(
     r"|[^\s@]++@\S++ MINGW\d\d .*|Script (started|done) on .*|==> \S+ <==|%%writefile .*"
     r"|cat ?[<>].*|EOF"
 )
-#: What zsh puts after a last line without a line end, unless that may be a percentage.
+#: The `%` that zsh prints after output without a final newline. A likely percentage does not match.
 _ZSH_MARK = lazy_pattern(r"(?:[A-Za-z]|\b0(?:\.\d+)?) ?(%)\s*$")
 _INVISIBLE = lazy_pattern(f"^[{ZERO_WIDTH}\u200e\u200f\u202a-\u202e]+")
 _FILE_NAME = lazy_pattern(r"[\w./\\-]+\.(?i:conf|toml|txt):")
@@ -44,9 +45,10 @@ _CELL = lazy_pattern(r'"((?>(?:[^"]|"")*))"[,;\t]*')
 
 
 def unwrap(text: str) -> NotedText:
-    """Return the text within a copy; each line keeps its number.  Other texts stay as they are.
+    """Remove decoration such as colour codes, prompts, code fences and line numbers from a text.
 
-    A margin is taken off only if all lines have it, a fence or prompt only above and below them.
+    Each line keeps its line number, and a note lists what was removed. A prefix is removed only if
+    all non-blank lines have it. A code fence or prompt is removed only at the start or the end.
     """
     text_alone = text.removeprefix("\ufeff")
     plain = TERMINAL_CODES.sub("", text_alone)
@@ -56,7 +58,7 @@ def unwrap(text: str) -> NotedText:
         taken.append("changed line ends")
     lines = re.split(r"\r{0,2}\n|\r", plain)
     written = [*filter(str.strip, lines)]
-    for what, take_off in 2 * _WRAPPERS:  # they come in any order
+    for what, take_off in 2 * _WRAPPERS:  # Two passes, since wrappers can nest in any order.
         if written and (within := take_off(written)) != written:
             places = [place for place, line in enumerate(lines) if line.strip()]
             written = [*filter(str.strip, within)]
@@ -67,17 +69,18 @@ def unwrap(text: str) -> NotedText:
 
 
 def taken_off(wrappers: Sequence[str]) -> str:
-    """Return the note about a file that was read without these."""
+    """Return a note that lists the removed decoration, as in "was read without its code fence"."""
     return f"was read without its {join_words(dict.fromkeys(wrappers))}"
 
 
 def without_cell_quotes(line: str) -> str:
-    """Return a line that a spreadsheet has saved as one cell; any other as it is."""
+    """Remove the CSV quoting from a line that is one quoted cell. Other lines are unchanged."""
     cell = _CELL.fullmatch(line)
     return cell[1].replace('""', '"') if cell else line
 
 
 def _without_frame(frame: re.Pattern[str], lines: list[str]) -> list[str]:
+    """Blank out the lines at the start and the end that match `frame`, unless all lines match."""
     above, below = (len([*takewhile(frame.fullmatch, side)]) for side in (lines, reversed(lines)))
     if above == len(lines):
         return lines
@@ -85,7 +88,7 @@ def _without_frame(frame: re.Pattern[str], lines: list[str]) -> list[str]:
 
 
 def _without_prompts(lines: list[str]) -> list[str]:
-    """Also that after a last line without a line end."""
+    """Blank out leading and trailing shell prompts, including one attached to the last line."""
     *rest, last = lines
     if rest and (first := _PROMPT.fullmatch(rest[0])) and len(first["prompt"] or "") > 1:
         last = last.rstrip().removesuffix(first["prompt"])
@@ -96,7 +99,7 @@ def _without_prompts(lines: list[str]) -> list[str]:
 
 
 def _without_end_marks(lines: list[str]) -> list[str]:
-    """Those of `cat -A`."""
+    """Remove the `$` or `^M$` that `cat -A` prints at the end of each line."""
     is_marked = len(lines) > 1 and all(map(_LINE_END.search, lines))
     return [_LINE_END.sub("", line) for line in lines] if is_marked else lines
 

@@ -1,7 +1,8 @@
-"""One reader for each kind of value, as people type it.
+"""Parse numbers, ranges, flags and choices in the many ways that people type them.
 
-Scenarios, options, queries and lessons all use them, so a spelling means the same everywhere.  A
-spelling with one meaning is read; one with two is refused, and both are named.
+Scenarios, options, queries and lessons all use these functions, so a spelling means the same
+everywhere. An ambiguous spelling, such as the whole number `1.000`, raises `UnreadableError` with
+both meanings.
 """
 
 import re
@@ -12,25 +13,26 @@ from math import isfinite
 
 from ringscope.lazy import lazy_pattern
 
-#: By opening quotation mark: those that close it, in the languages of word processors.
+#: The closing quotation marks that match each opening mark, in various languages.
 QUOTES = {
     '"': '"”“', "'": "'’", "`": "`", "“": '”“"', "”": "”", "„": '“”"', "‘": "’‘'", "’": "’",
     "‚": "‘’", "«": "»", "»": "«", "「": "」",
 }  # fmt: skip
-#: What copying from a web page leaves behind.
+#: Invisible characters that are often copied from web pages.
 ZERO_WIDTH = "\u200b\u2060\ufeff\xad"
-#: Joiners and marks of direction have a meaning in emoji and some scripts, but none within ASCII.
+#: Invisible characters that are safe to remove. Joiners and direction marks matter in emoji and
+#: some scripts, so they only match if there is no non-ASCII character next to them.
 INVISIBLE = lazy_pattern(
     f"[{ZERO_WIDTH}]|(?<![^\0-\x7f])[\u200c-\u200f\u202a-\u202e\u2066-\u2069]++(?![^\0-\x7f])"
 )
-#: Between the ends of a range.
+#: The separator in a range, as in `1-5`, `1..5` or `1 to 5`.
 RANGE_SIGN = r"(?:--?|[‐‑‒–—−－~…]|\.{2,3}|(?i:to|through))"
 
 _ASCII = {
     **dict.fromkeys(map(ord, "‐‑‒–—−"), "-"),
-    **{code: chr(code - 0xFEE0) for code in range(0xFF01, 0xFF5F)},  # full-width forms
+    **{code: chr(code - 0xFEE0) for code in range(0xFF01, 0xFF5F)},  # Full-width characters.
 }
-#: No number that anything here takes has more characters.
+#: The maximum length of a number, in characters.
 _LONGEST = 400
 _GROUPS = r"[+-]?[1-9]\d{0,2}([,.'’ ])\d{3}(?:\1\d{3})*"
 _GROUPED = lazy_pattern(_GROUPS)
@@ -43,10 +45,12 @@ _FLAGS = {
 
 
 class UnreadableError(ValueError):
-    """A text that is no value of its kind.
+    """A text cannot be parsed as the expected kind of value.
 
-    expected: the kind, as in `a whole number from 1 to 10`.
-    meant: the value that was likely meant, or the two meanings of the text, or nothing.
+    Attributes:
+        expected: A description of valid values, such as "a whole number from 1 to 10".
+        meant: Suggestions: one value that was probably intended, the two meanings of an ambiguous
+            text, or an empty tuple.
     """
 
     def __init__(self, expected: str, text: str, *meant: object) -> None:
@@ -55,19 +59,19 @@ class UnreadableError(ValueError):
 
     @property
     def advice(self) -> str:
-        """What to write instead; empty if that is not known."""
+        """A hint such as "did you mean 0.1?", or "" if there is no suggestion."""
         if len(self.meant) == 2:
             return "that can mean {} or {}".format(*self.meant)
         return f"did you mean {self.meant[0]}?" if self.meant else ""
 
     def __str__(self) -> str:
-        """The rest of a sentence that begins with the name of the value."""
+        """Return a message such as "must be a number, found 'x'", to follow the setting's name."""
         found = f"must be {self.expected}, found {shown(self.text)}"
         return f"{found}; {self.advice}" if self.meant else found
 
 
 def shown(text: str) -> str:
-    """Quote input for a message, at a bearable length."""
+    """Quote a user's input for an error message, cutting it after 40 characters."""
     return repr(text if len(text) <= 40 else text[:40] + "…")
 
 
@@ -75,18 +79,21 @@ def shown(text: str) -> str:
 
 
 def normalize(text: str) -> str:
-    """Return one form of all texts that look alike: accents composed, nothing invisible."""
+    """Remove invisible characters and compose accents (NFC), so that look-alike texts match."""
     return text if text.isascii() else unicodedata.normalize("NFC", INVISIBLE.sub("", text))
 
 
 def read_word(text: str) -> str:
-    """Return a key, value or name without the blanks and the quotation marks around it."""
+    """Return a key, value or name in normalised form, without surrounding whitespace and quotes."""
     text = normalize(text).strip()
     return text[1:-1] if len(text) > 1 and text[-1] in QUOTES.get(text[0], "") else text
 
 
 def read_choice(text: str, choices: Iterable[str]) -> str:
-    """Return the one of `choices` that `text` names, in any case, with `-`, `_` or blanks."""
+    """Return the item of `choices` that matches `text`, ignoring case, `-`, `_` and spaces.
+
+    Raises `UnreadableError` if no item or several items match.
+    """
     known = list(choices)
     if text in known:
         return text
@@ -99,14 +106,15 @@ def read_choice(text: str, choices: Iterable[str]) -> str:
 
 
 def folded(name: str) -> str:
-    """Return what all spellings of a name share: `MAXNNB` for `max-nnb`."""
+    """Normalise a name for comparison, so that `max-nnb` and `MAX_NNB` both become `MAXNNB`."""
     return re.sub(r"[\s_-]|\\_", "", name).upper()
 
 
 def suggest(text: str, known: Iterable[str], synonyms: Mapping[str, str] | None = None) -> str:
-    """Return the `known` name of which `text` is a synonym or a slip of the finger, or nothing.
+    """Return the `known` name that `text` is probably a typo or synonym of, or "" if there is none.
 
-    A short word with another first letter is another word: `PUT` is no `CUT`.
+    The keys of `synonyms` must be normalised by `folded`. A short word with a different first
+    letter is not treated as a typo, so `PUT` does not suggest `CUT`.
     """
     word, names = folded(text[:80]), {folded(name): name for name in known}
     if synonyms and word in synonyms:
@@ -123,7 +131,7 @@ def suggest(text: str, known: Iterable[str], synonyms: Mapping[str, str] | None 
 
 
 def read_flag(text: str) -> bool:
-    """Return yes or no: also `1`, `true`, `on` and their opposites."""
+    """Parse `yes`, `y`, `true`, `on` or `1` as True, and their opposites as False."""
     with suppress(UnreadableError):
         return bool(read_whole(text, 0, 1))
     if (flag := _FLAGS.get(_bare(text).lower().removesuffix("."))) is None:
@@ -135,7 +143,10 @@ def read_flag(text: str) -> bool:
 
 
 def read_whole(text: str, low: int | None = None, high: int | None = None) -> int:
-    """Return a whole number within the bounds: `1000`, `1,000`, `1 000`, `1000.0` or `1e3`."""
+    """Parse a whole number such as `1000`, `1,000`, `1 000`, `1000.0` or `1e3`.
+
+    Raises `UnreadableError` if it is invalid, ambiguous, or outside the inclusive bounds.
+    """
     numbers = _whole_meanings(text)
     fitting = [n for n in numbers if (low is None or low <= n) and (high is None or n <= high)]
     if len(numbers) == len(fitting) == 1:
@@ -145,6 +156,7 @@ def read_whole(text: str, low: int | None = None, high: int | None = None) -> in
 
 
 def _whole_meanings(text: str) -> list[float]:
+    """Return the numbers that `text` may mean: none if it is invalid, two if it is ambiguous."""
     if len(text) > _LONGEST:
         return []
     if text.isdecimal():
@@ -157,9 +169,10 @@ def _whole_meanings(text: str) -> list[float]:
         if word.count(".") != 1:
             return [number]
         return [number / 1000 if number % 1000 else number // 1000, number]
-    if re.fullmatch(r"[1-9]\d{0,2}((,\d{3})+\.|(\.\d{3})+,)00?", word):  # as 1,200.00
+    if re.fullmatch(r"[1-9]\d{0,2}((,\d{3})+\.|(\.\d{3})+,)00?", word):  # For example, 1,200.00.
         return [int(re.sub(r"[.,]0+$|[.,]", "", word))]
-    # With more digits before its exponent it is a long number that a spreadsheet has rounded.
+    # We allow at most two decimals before an exponent. More suggest a long number that a
+    # spreadsheet has rounded.
     if re.fullmatch(r"[+-]?(\d+(\.0*|,00?)|\d+([.,]\d\d?)?[eE]\+?\d\d?)", word):
         from decimal import Decimal
 
@@ -169,7 +182,10 @@ def _whole_meanings(text: str) -> list[float]:
 
 
 def read_number(text: str) -> float:
-    """Return a number with a decimal point or comma."""
+    """Parse a number with a decimal point or comma, and optional thousands separators.
+
+    Raises `UnreadableError` if it is invalid or ambiguous, as `1,000` is.
+    """
     word = _bare(text)
     if (both := _GROUPED_DECIMAL.fullmatch(word)) and both[1] != both[2]:
         word = word.replace(both[1], "").replace(",", ".")
@@ -185,7 +201,7 @@ def read_number(text: str) -> float:
 
 
 def read_probability(text: str) -> float:
-    """Return a probability: `0.1`, `0,1`, `10 %` or `1/10`."""
+    """Parse a probability from 0 to 1, such as `0.1`, `0,1`, `10 %` or `1/10`."""
     word, number = _bare(text).removesuffix("."), -1.0
     share = re.sub(r" ?(%|per ?cent)$", "", word, flags=re.IGNORECASE)
     if _DECIMAL.fullmatch(share) and len(share) <= _LONGEST:
@@ -197,7 +213,7 @@ def read_probability(text: str) -> float:
             raise UnreadableError("a probability from 0 to 1", text, f"{number / 100:g}")
     elif fraction := re.fullmatch(r"(\d{1,18}) ?/ ?([1-9]\d{0,17})", word):
         number = int(fraction[1]) / int(fraction[2])
-    elif "0x" in word.lower():  # the course's program accepts it
+    elif "0x" in word.lower():  # The course's program accepts hexadecimal numbers.
         with suppress(ValueError, OverflowError):
             number = float.fromhex(word)
     if not 0 <= number <= 1:
@@ -206,7 +222,10 @@ def read_probability(text: str) -> float:
 
 
 def read_range(text: str, low: int = 0, high: int | None = None) -> tuple[int, int]:
-    """Return the first and last number of `1-5`, `1..5` or `1 to 5`, or a single one twice."""
+    """Parse a range such as `1-5`, `1..5` or `1 to 5`, and return its first and last number.
+
+    A single number is returned as both ends. The ends must lie between `low` and `high`.
+    """
     expected, word = f"a number or a range such as 1-20{_bounds(low, high, ',')}", _bare(text)
     if listed := re.fullmatch(r"([1-9]\d{0,2}),([1-9]\d\d)", word):
         raise UnreadableError(expected, text, word.replace(",", ""), " and ".join(listed.groups()))
@@ -220,13 +239,16 @@ def read_range(text: str, low: int = 0, high: int | None = None) -> tuple[int, i
 
 
 def read_peers(text: str, highest: int) -> list[range]:
-    """Return the numbers and ranges of `1,2,5-8`, which may stand in brackets."""
+    """Parse a list of peers such as `1,2,5-8` or `[1,2]`, and return a range for each item.
+
+    Raises `UnreadableError` if the list is invalid, or a peer is not between 1 and `highest`.
+    """
     word = _bare(text)
     if word[:1] + word[-1:] in ("()", "[]", "{}"):
         word = word[1:-1]
     peers = []
     for part in map(str.strip, word.split(",")):
-        # Commas separate peers, so their numbers are digits only.
+        # Commas separate peers here, so a peer's number must consist of digits only.
         if not re.fullmatch(rf"\+?\d+( ?{RANGE_SIGN} ?\+?\d+)?", part):
             raise UnreadableError("peers such as 1,2,5-8", part)
         first, last = read_range(part, 1, highest)
@@ -235,7 +257,11 @@ def read_peers(text: str, highest: int) -> list[range]:
 
 
 def read_list(text: str) -> list[str]:
-    """Return the values of `1,2,3`; those with commas of their own stand between `;` or `, `."""
+    """Split a list such as `1,2,3` into its items. If the list contains `;`, split there instead.
+
+    A comma before three digits with a leading zero, as in `1,000`, may be a thousands separator.
+    Such a list is split at `, `, or raises `UnreadableError` if no comma is followed by a space.
+    """
     word = _bare(text).removeprefix("[").removesuffix("]")
     if ";" in word:
         return [part.strip() for part in word.split(";")]
@@ -248,7 +274,7 @@ def read_list(text: str) -> list[str]:
 
 
 def _bare(text: str) -> str:
-    """Return a number or keyword without quotes and closing punctuation, with plain signs."""
+    """Strip quotes and a trailing `,` or `;`, and normalise spaces, dashes and full-width forms."""
     return " ".join(read_word(text.translate(_ASCII).strip().rstrip(",;")).split())
 
 

@@ -1,1 +1,10 @@
-"""Grades as files: for staff, for students, and for the platforms of courses."""
+"""Turn grades into reports for staff, for students and for learning platforms.
+
+Start with `mark_sheet`. Its `MarkSheet` combines the graded submissions with the staff's
+`Correction`s into a `FinalGrade` for each person and assignment. `GradeBook` adds the details of
+graded programs, and `BookFolder` saves the book. `formats`, `platforms` and `platform_tables` write
+the file formats.
+
+A *log set* (`GradedLogSet`) is one submission's logs for one assignment, with their grade. A grade
+is *in doubt* if it has no points until staff solve a problem.
+"""

@@ -1,4 +1,4 @@
-"""A grade book on the disk: all its formats, a page for each student, and results for regrading."""
+"""Save a grade book in a folder, with tables for staff and a page for each student."""
 
 import hashlib
 import os
@@ -29,12 +29,17 @@ _FOR_STAFF = {
 
 
 class BookFolder:
-    """The grade book in `folder`.  `results`: for `BatchOptions`.
+    """The folder in which a grade book is saved. It is locked until `close` is called.
 
-    `corrections` is the staff's own file, and is only written if it is missing.
+    Staff may edit the tables of grades, so a file is only replaced if its content is still what
+    Ringscope wrote.
 
-    Staff add to a spreadsheet of grades, so a file is replaced only if it is exactly as it was
-    written; else `IntakeError` is raised.  So it is if another grader has the book open.
+    Attributes:
+        results: The subfolder that caches results for the next grading. Pass it to `BatchOptions`.
+        corrections: The staff's table of corrections. It is only written if it is missing.
+
+    Raises:
+        IntakeError: If a report file was edited, or if another grader has locked the folder.
     """
 
     def __init__(self, folder: Path) -> None:
@@ -56,16 +61,19 @@ class BookFolder:
                 "folder with --book"
             ) from None
         except OSError:
-            pass  # some file systems know no locks
+            pass  # Some file systems do not support locks.
 
     def forget(self) -> None:
-        """Delete the remembered results."""
+        """Delete the cached results, so that all submissions are graded again."""
         for path in self.results.iterdir():
             if path != self._journal:
                 path.unlink()
 
     def write(self, book: GradeBook) -> None:
-        """Write all files, and delete those of students who are no longer in the book."""
+        """Write all files of the book, and delete unedited files that are no longer part of it.
+
+        Raises `IntakeError`, and writes nothing, if this would overwrite a file that was edited.
+        """
         files = {name: _content(write) for name, write in _files(book)}
         self._check(files)
         self._written |= {_entry(name, content) for name, content in files.items()}
@@ -94,7 +102,7 @@ class BookFolder:
 
 
 def _files(book: GradeBook) -> Iterator[tuple[str, Callable[[TextIO], None]]]:
-    """Yield the path of each file, and the function that writes it."""
+    """Yield the relative path of each file of the book, and the function that writes the file."""
     taken: set[str] = set()
     students = (f"{row.first.student} {row.first.student_id}".strip() for row in book.rows)
     names = [unique_name(folder_name(who), taken) for who in students]

@@ -1,4 +1,4 @@
-"""What staff decide about single grades, as a table that outlasts each grading."""
+"""Read the table in which staff override individual grades. Regrading does not change it."""
 
 import csv
 import logging
@@ -15,7 +15,7 @@ from ringscope.intake import IntakeError
 from ringscope.intake.tables import plain_key, rows_of, table_text
 from ringscope.phrasing import blank_unprintable
 
-#: The name of the table in a grade book, and what it has before staff add to it.
+#: The file name of the table in a grade book, and its initial content.
 CORRECTIONS_FILE, NO_CORRECTIONS = "corrections.csv", "student,assignment,points,reason\n"
 _HEADINGS = {
     "student": ("id", "student", "name", "login", "netid", "email"),
@@ -29,18 +29,21 @@ _WORDS: dict[str, Literal["excused", "dropped"]] = {
     "dropped": "dropped",
 }
 _ASSIGNMENTS: dict[str, Assignment | None] = {"": None, "mp1": "mp1", "mp2": "mp2"}
-#: Without a sign: a spreadsheet saves +5 as 5, so a difference could not be told from a grade.
-#: And 1,000 may be one or a thousand.
+#: A number of points. A sign is not allowed, because a spreadsheet saves +5 as 5, so a bonus would
+#: look like a grade. 1,000 is not allowed either, because it can mean one or a thousand.
 _POINTS = re.compile(r"(?![1-9][.,]000$)(\d{1,4}([.,]\d*)?|[.,]\d+)")
 _Text = Annotated[str, msgspec.Meta(min_length=1, max_length=1000)]
 
 
 class Correction(msgspec.Struct, frozen=True):
-    """A decision of staff that replaces a student's points.
+    """A decision by staff that overrides a student's points.
 
-    student: a name, id, login or address.
-    points: of the assignment's full marks here, usually 90, whatever the platform's maximum is.
-    assignment: None: the only one of the class, or all if the student is excused or has dropped.
+    Attributes:
+        student: The student's name, id, login or email address.
+        points: The new points, or "excused" or "dropped". Points are on Ringscope's scale, usually
+            out of 90, whatever the maximum on the learning platform is.
+        assignment: If this is None, new points apply to the class's only assignment, and "excused"
+            or "dropped" applies to all assignments.
     """
 
     student: _Text
@@ -54,11 +57,14 @@ class Correction(msgspec.Struct, frozen=True):
 
     @property
     def given(self) -> float | None:
-        """The new points; None if the student is excused or has dropped."""
+        """The new points, or None if the student is excused or has dropped the course."""
         return None if isinstance(self.points, str) else self.points
 
     def note(self, graded: float | None, most: int) -> str:
-        """Return the sentence for the student, who had `graded` of `most` points."""
+        """Return a sentence that explains this correction to the student.
+
+        `graded` is the points before the correction, if there were any. `most` is the full marks.
+        """
         before = "" if graded is None else f" from {graded}"
         what = {"excused": "Excused", "dropped": "Has dropped the course"}.get(
             str(self.points), f"Corrected by staff{before} to {self.points} of {most} points"
@@ -67,7 +73,10 @@ class Correction(msgspec.Struct, frozen=True):
 
 
 def read_corrections(path: Path) -> list[Correction]:
-    """Read a table with the columns of `NO_CORRECTIONS`; raises `IntakeError`."""
+    """Read a CSV table with the columns student, points, reason and, optionally, assignment.
+
+    Raises `IntakeError` if the heading or a row is invalid.
+    """
     try:
         rows = rows_of(table_text(path), [key for keys in _HEADINGS.values() for key in keys])
     except (IntakeError, csv.Error) as error:
@@ -90,8 +99,9 @@ def read_corrections(path: Path) -> list[Correction]:
                     "with a point", path.name, line, both, *cells[at : at + 2],
                 )  # fmt: skip
             else:
-                cells[at : at + 2] = [both]  # a decimal comma without quotes
-        if places["reason"] == [last := len(headings) - 1]:  # typed with commas, without quotes
+                cells[at : at + 2] = [both]  # The comma is a decimal mark.
+        # The reason may contain unquoted commas.
+        if places["reason"] == [last := len(headings) - 1]:
             cells[last:] = [", ".join(filter(None, cells[last:]))]
         try:
             corrections.append(_correction(*(_cell(cells, places[what]) for what in _HEADINGS)))
@@ -101,9 +111,10 @@ def read_corrections(path: Path) -> list[Correction]:
 
 
 def _is_valid_as_written(cells: Sequence[str], places: Mapping[str, Sequence[int]]) -> bool:
-    """Return whether a row is a valid correction as it stands, with no cell left over.
+    """Return whether a row is a valid correction without merging cells, and has no extra cells.
 
-    Then a number after the points is the reason, such as the number of a ticket, and no decimals.
+    In such a row, a number after the points is the reason, such as a ticket number. It is not the
+    fractional part of the points.
     """
     try:
         _correction(*(_cell(cells, places[what]) for what in _HEADINGS))
@@ -114,6 +125,7 @@ def _is_valid_as_written(cells: Sequence[str], places: Mapping[str, Sequence[int
 
 
 def _cell(cells: Sequence[str], places: Sequence[int]) -> str:
+    """Return the first non-empty cell in the given columns, or "" if there is none."""
     return next((cells[place] for place in places if place < len(cells) and cells[place]), "")
 
 

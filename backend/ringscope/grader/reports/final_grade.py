@@ -11,16 +11,16 @@ from ringscope.grader.reports.corrections import Correction
 
 
 class FinalGrade(NamedTuple):
-    """Points, or the reason why there are none.
+    """One person's points for one assignment, or the reason why there are no points.
 
     Attributes:
-        kind: The assignment; None if the submission shows none.
+        kind: The assignment, or None if it cannot be recognised from the submission.
         max: The full marks.
-        source: Path and assignment of the graded set that counts. The path is "" if nothing was
-            handed in.
-        earned: The points before any correction; None if they are in doubt or there is no work.
-        doubt: What staff have to settle before there are points; else "".
-        submissions: How many the person has for this assignment, of which the best counts.
+        source: The path and assignment of the log set that counts. The path is "" if nothing was
+            submitted.
+        earned: The points before any correction, or None if there is a `doubt` or no submission.
+        doubt: A problem that staff must solve before points can be given, or "".
+        submissions: The number of the person's submissions for this assignment. The best counts.
     """
 
     kind: Assignment | None
@@ -33,19 +33,26 @@ class FinalGrade(NamedTuple):
 
     @property
     def points(self) -> float | None:
-        """The grade; None if it is in doubt, or the person is excused or has dropped."""
+        """The points after any correction by staff.
+
+        This is None if a problem prevents grading, or if the person is excused or has dropped the
+        course.
+        """
         return self.correction.given if self.correction else self.earned
 
     @property
     def notes(self) -> list[str]:
-        """What the student is told about the grade."""
+        """Sentences for the student about a correction, and about which submission counts."""
         notes = [self.correction.note(self.earned, self.max)] if self.correction else []
         if self.submissions > 1:
             notes.append(f"Of {self.submissions} submissions the best counts, {self.source[0]}.")
         return notes
 
     def apply(self, graded: GradedLogSet) -> GradedLogSet:
-        """Return the set that counts, with this grade in place of the points of its checks."""
+        """Return a copy of `graded` with this grade's total and notes, for use in reports.
+
+        If this grade has no points, the copy has no checks either.
+        """
         graded, section = replace(graded, notes=(*self.notes, *graded.notes)), graded.section
         if self.points is None:
             kind = graded.kind if self.doubt else self.kind

@@ -1,6 +1,6 @@
-"""Graded logs as JSON, CSV, JUnit, Markdown and HTML.
+"""Write graded log sets as JSON, CSV, JUnit XML, Markdown and HTML.
 
-Everything that comes from a log is untrusted until it is escaped for the format.
+All text that comes from a log is untrusted, and must be escaped for the output format.
 """
 
 import base64
@@ -27,26 +27,29 @@ T = TypeVar("T")
 
 
 def kind_title(grade: GradedLogSet) -> str:
-    """Return which assignment a set is of, in words."""
+    """Return the title of the graded assignment, such as "MP1 membership", or "unknown"."""
     return "unknown" if grade.kind is None else KIND_TITLES[grade.kind]
 
 
 def tidy(points: float) -> float:
-    """Return points with at most two decimals, as the platforms have them; whole ones as an int."""
+    """Round points to two decimals, as learning platforms do. A whole number becomes an int."""
     rounded = Decimal(f"{points:.9f}").quantize(Decimal("0.01"), ROUND_HALF_UP)
     return int(rounded) if rounded == int(rounded) else float(rounded)
 
 
 def rubrics_of(grades: Iterable[GradedLogSet]) -> list[Rubric]:
-    """Return the rubrics that were graded."""
+    """Return the rubrics that occur in any of the grades, without duplicates."""
     return list(dict.fromkeys(rubric for grade in grades for rubric in grade.sections))
 
 
 def outcome(grade: GradedLogSet) -> str:
-    """Return the first checks that lost points, or why there are none."""
+    """Return a short summary of a grade: the ids of the first ten checks that lost points.
+
+    If the logs were not graded, return the reason instead. Full marks give an empty string.
+    """
     if grade.problem is not None:
         return f"not graded: {grade.problem}"
-    if not grade.sections:  # the student is excused
+    if not grade.sections:  # The student is excused or has dropped the course.
         return "".join(grade.notes[:1])
     named = " ".join(check.id for check in grade.lost[:10])
     return f"{named} and {len(grade.lost) - 10} more" if len(grade.lost) > 10 else named
@@ -56,12 +59,12 @@ def outcome(grade: GradedLogSet) -> str:
 
 
 def write_json(grades: Iterable[GradedLogSet], out: TextIO) -> None:
-    """Write an object for each set on a line of its own."""
+    """Write the grades as JSON Lines, with one object for each log set."""
     out.writelines(msgspec.json.encode(_grade_value(grade)).decode() + "\n" for grade in grades)
 
 
 def _grade_value(grade: GradedLogSet) -> dict[str, object]:
-    """Return the JSON value of a grade, with the strict section beside the official one."""
+    """Return a grade as a dict for JSON. If it has both rubrics, `strict` holds the second."""
     section = grade.section
     whole: dict[str, object] = {"path": grade.path, "kind": grade.kind, **_section_value(section)}
     whole["total"] = section.total if grade.sections else None
@@ -89,9 +92,9 @@ def _check_value(check: Check) -> dict[str, object]:
 
 
 def write_csv(grades: Iterable[GradedLogSet], out: TextIO) -> None:
-    """Write a row for each log set and a column for each check, empty if a set does not have it."""
+    """Write a CSV table with a row for each log set and a column for each check."""
     rows = list(grades)
-    ordered = sorted(rows, key=lambda grade: grade.kind or "")  # the checks of MP1 first
+    ordered = sorted(rows, key=lambda grade: grade.kind or "")  # MP1's checks come first.
     columns = list(dict.fromkeys(check.id for grade in ordered for check in grade.checks))
     table = csv.writer(out, lineterminator="\n")
     table.writerow(["path", "kind", "total", "max", *columns, "missing", "notes", "error"])
@@ -104,13 +107,16 @@ def write_csv(grades: Iterable[GradedLogSet], out: TextIO) -> None:
 
 
 def csv_cell(text: str) -> str:
-    """Return a text that no spreadsheet takes for a formula, even if it splits at semicolons."""
+    """Escape `text` so that a spreadsheet cannot run it as a formula.
+
+    This also protects spreadsheets that split cells at semicolons.
+    """
     first = "'" if text.startswith(("=", "+", "-", "@", "\t", "\r")) else ""
     return first + re.sub(r';(?="?[-=+@])', ";'", escape_unprintable(text))
 
 
 def for_excel(write: Callable[[T, TextIO], None]) -> Callable[[T, TextIO], None]:
-    """Return a writer of the same table with the mark by which Excel knows UTF-8."""
+    """Wrap a CSV writer so that it first writes a byte order mark, which Excel needs for UTF-8."""
 
     def marked(grades: T, out: TextIO) -> None:
         out.write("\ufeff")
@@ -125,7 +131,11 @@ def write_junit(
     command: str = "grade-log",
     problems: Sequence[str] = (),
 ) -> None:
-    """Write JUnit's XML: a suite for each set, and one for the `problems` of the class."""
+    """Write JUnit XML with a test suite for each log set.
+
+    `command` is the subcommand that names the report. `problems` concern the whole class, and are
+    written as the error of an extra suite.
+    """
     suites = [
         Suite(
             f"{grade.path} ({grade.kind or 'unknown'})",
@@ -141,13 +151,13 @@ def write_junit(
 
 # --- For people elsewhere -------------------------------------------------------------------------
 
-#: Characters with a meaning in Markdown, or in the HTML that it passes through.
+#: Escapes for the characters that are special in Markdown or in embedded HTML.
 _SPECIAL = {ord(sign): "\\" + sign for sign in r"\`*_{}[]()#|~!@"}
 _SPECIAL |= {ord("<"): "&lt;", ord(">"): "&gt;", ord("&"): "&amp;"}
 
 
 def write_markdown(grades: Iterable[GradedLogSet], out: TextIO) -> None:
-    """Write a table of all sets with a summary, if there are several, and each set's checks."""
+    """Write the checks of each log set as Markdown, after an overview if there are several sets."""
     whole = list(grades)
     lines = [*(_class_lines(whole) if len(whole) > 1 else ())]
     for grade in whole:
@@ -193,14 +203,17 @@ def _set_lines(grade: GradedLogSet) -> Iterator[str]:
 
 
 def _markdown(plain: str) -> str:
-    """Return a text that Markdown shows as it is, without links."""
+    """Escape text so that Markdown shows it literally, and does not turn URLs into links."""
     return escape_unprintable(plain).translate(_SPECIAL).replace("://", ":\\//")
 
 
 def write_html(
     grades: Iterable[GradedLogSet], out: TextIO, template: str = "report.html", **more: object
 ) -> None:
-    """Write one self-contained page: the class, then each submission check by check."""
+    """Write a self-contained HTML page with a class overview and each submission's checks.
+
+    Extra keyword arguments are passed to the Jinja template.
+    """
     page, whole = _templates().get_template(template), list(grades)
     values = {"grades": whole, "summaries": summarize_class(whole), "rubrics": rubrics_of(whole)}
     alone = len({grade.path for grade in whole}) == 1

@@ -1,4 +1,4 @@
-"""The grades of a class's programs: a row for each student, and the formats made of these."""
+"""The grade book for a class's programs, with a row for each student, and its output formats."""
 
 import csv
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -49,17 +49,17 @@ from ringscope.intake import Member, Roster, Student, label_of
 from ringscope.intake.files import head_of
 from ringscope.phrasing import pluralize
 
-#: Bytes of a solution that are compared with others.
+#: How many bytes at the start of a solution are used in the similarity check.
 _COMPARED = 1 << 18
 
 
 class StudentRow(NamedTuple):
-    """A student's final grade for each assignment.
+    """One student's row in the grade book, with a final grade for each assignment.
 
     Attributes:
-        label: Unique in the book.
-        grades: The program that counts, with the final points.
-        sets: The same as graded logs, in the same order.
+        label: A name for the student that is unique in the book.
+        grades: For each assignment, the grade of the program that counts, with the final points.
+        sets: The same grades as `GradedLogSet`s, in the same order.
     """
 
     label: str
@@ -69,27 +69,31 @@ class StudentRow(NamedTuple):
 
     @property
     def first(self) -> ProgramGrade:
-        """One of the grades; all name the student."""
+        """The student's first grade. Use it to look up the name and id, which all grades share."""
         return next(iter(self.grades.values()))
 
     @property
     def is_late(self) -> bool:
-        """Whether the platform marks a submission as late."""
+        """Whether the learning platform marks any of the student's submissions as late."""
         return any(grade.is_late for grade in self.grades.values())
 
     @property
     def has_staff_mp1(self) -> bool:
-        """Whether the student's store was graded on the staff's MP1."""
+        """Whether the student's store (MP2) was graded with the staff's membership code (MP1)."""
         return any(grade.staff_mp1 for grade in self.grades.values())
 
 
 class GradeBook(msgspec.Struct, frozen=True, dict=True):
-    """The grades of programs, by the scripts of `edition`; of `runs`, the `counted` one counts.
+    """The grades of a batch of students' programs, from which all reports are written.
 
-    `similar`: solutions of different students that share most of their code.
-    `inventory`, `roster`, `choices`: of a class, for its staff.
-    `has_staff_mp1`: the staff have named an MP1 for the stores.
-    `maxima`: the full marks of each assignment.  Release 0.11 did not store them.
+    Attributes:
+        edition: The edition of the course's grading scripts that was used.
+        runs: How many times each program was run.
+        counted: Which of these runs determines the points.
+        similar: Pairs of solutions by different students that share most of their code.
+        inventory: The files and people that could not be matched, or None for a single submission.
+        has_staff_mp1: Whether staff supplied their own MP1 to run the students' stores with.
+        maxima: The full marks of each assignment. It is empty in books stored by release 0.11.
     """
 
     edition: EditionName
@@ -110,13 +114,17 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         submissions: Sequence[Submission],
         options: BatchOptions,
     ) -> "GradeBook":
-        """Return the book of a batch."""
+        """Create the book for a graded batch, and compare the submissions for similar code."""
         similar = [*_similar(submissions, options)] if len(submissions) > 1 else []
         book = cls(options.edition, options.runs, options.counted, grades, similar)
         return replace(book, has_staff_mp1=options.staff_mp1 is not None, maxima=options.maxima)
 
     def of_class(self, found: FoundClass, choices: StaffChoices | None = None) -> "GradeBook":
-        """Return the book with the account of its class; a lone submission needs none."""
+        """Return a copy of the book with the class's inventory and roster, and the staff's choices.
+
+        The inventory is left out for a single student, unless there is a roster, a correction, or
+        something notable in the inventory.
+        """
         choices = choices or self.choices
         if found.students > 1 or found.roster or found.inventory.is_notable or choices.corrections:
             return replace(self, inventory=found.inventory, roster=found.roster, choices=choices)
@@ -124,7 +132,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
 
     @property
     def remarks(self) -> list[str]:
-        """What staff should know of the class, in sentences."""
+        """Notes for staff about the class, such as missing submissions and applied corrections."""
         if self.inventory is None:
             return []
         remarks, rows = self.inventory.remarks, self.rows
@@ -140,21 +148,21 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
 
     @property
     def account(self) -> list[str]:
-        """The remarks, and what the platforms' tables would do there."""
+        """The notes for staff (`remarks`), plus the effects of an import into Canvas or Moodle."""
         tables = platform_tables(self.sheet) if self.inventory else ()
         return self.remarks + [line for table in tables for line in table.account]
 
     @property
     def problems(self) -> list[str]:
-        """What staff have to settle before the grades are complete, in sentences."""
+        """Messages about the problems that staff must solve before the grades are complete."""
         tables = platform_tables(self.sheet)
         return self.sheet.problems + [line for table in tables for line in table.problems]
 
     @cached_property
     def sheet(self) -> MarkSheet:
-        """The final grades."""
+        """The mark sheet, which combines points and corrections into final grades."""
         graded = [(_student_of(grade), _as_set(grade)) for grade in self.grades]
-        graded += (  # it may be the other assignment
+        graded += (  # An unreadable part of a submission may contain the other assignment.
             (_student_of(grade), GradedLogSet(grade.name, None, problem=grade.unread))
             for grade in self.grades
             if grade.unread and grade.built and not grade.doubt
@@ -165,7 +173,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
 
     @property
     def rules(self) -> str:
-        """How the points came about, in a sentence."""
+        """A sentence that states which run counts, the edition of the scripts, and the compiler."""
         runs = pluralize(self.runs, "run")
         rule = f"The {self.counted} of {runs} counts, by the scripts of edition {self.edition}"
         compiler = next((one.built_with for one in self.grades if one.built_with), "")
@@ -173,7 +181,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
 
     @cached_property
     def rows(self) -> list[StudentRow]:
-        """A row for each student who has a final grade, also for each member of a group."""
+        """A row for each student who has a final grade, including each member of a group."""
         sources = {(grade.name, grade.kind): grade for grade in self.grades}
         rows, taken = [], set[str]()
         for who, finals in self.sheet.final_grades.items():
@@ -191,12 +199,16 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
 
     @property
     def sets(self) -> list[GradedLogSet]:
-        """The runs that count, of all students."""
+        """The final grades of all students as log sets, one for each student and assignment."""
         return [graded for row in self.rows for graded in row.sets]
 
     @property
     def lines(self) -> list[ProgramGrade]:
-        """The grade of each submission.  With corrections, which are about people, of each row."""
+        """The grades for the JSON report, normally one for each submission.
+
+        Corrections apply to people. So if there are any, the list has one grade for each student
+        and assignment instead.
+        """
         if self.choices.corrections:
             return [grade for row in self.rows for grade in row.grades.values()]
         finals = {final.source: final for row in self.rows for final in row.finals.values()}
@@ -208,7 +220,11 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         ]
 
     def list_scored_sets(self, row: StudentRow) -> list[GradedLogSet]:
-        """Return the sets for a platform that has one score: both only if the course names both."""
+        """Return the log sets whose points are added up for a platform that takes a single score.
+
+        If the student has submitted both assignments, only the better one counts, unless staff have
+        selected both.
+        """
         if len(row.sets) == 1 or len(self.choices.assignments) > 1:
             return row.sets
         # An assignment in doubt may be the better one, unless the other has full marks.
@@ -222,7 +238,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         write_gradescope(self.list_scored_sets(row), out, self.rules, extra=extra)
 
     def without_secrets(self) -> "GradeBook":
-        """Return the book with only the points of hidden tests."""
+        """Return a copy that students may see, in which hidden tests show no details but points."""
         grades = [
             replace(grade, checks=tuple(map(_conceal, grade.checks)), scenarios=())
             for grade in self.grades
@@ -268,7 +284,7 @@ def _with_final(grade: ProgramGrade, final: FinalGrade, has_passed: bool) -> Pro
 
 
 def _conceal(check: Check) -> Check:
-    """Return a check as a student may see it."""
+    """Remove the reason, evidence and explanation from a check if it belongs to a hidden test."""
     if not check.id.startswith(HIDDEN):
         return check
     return replace(check, reason="This test is hidden.", evidence=(), tick=None, explanation=None)
@@ -290,7 +306,7 @@ def _similar(submissions: Sequence[Submission], options: BatchOptions) -> Iterat
 
 
 def _write_csv(book: GradeBook, out: TextIO) -> None:
-    """Write a row for each student; a cell is empty if there is no final grade for it."""
+    """Write a row for each student. A cell for points is empty if there is no final grade."""
     maxima, ordered = book.sheet.maxima, sorted(book.grades, key=lambda grade: grade.kind or "")
     checks = list(dict.fromkeys(check.id for grade in ordered for check in grade.checks))
     table = csv.writer(out, lineterminator="\n")
@@ -328,16 +344,18 @@ def _write_prairielearn(book: GradeBook, out: TextIO) -> None:
 def write_book_page(
     book: GradeBook, out: TextIO, row: StudentRow | None = None, pages: Sequence[str] = ()
 ) -> None:
-    """Write the page for staff, or with `row` one that has nothing about the other students.
+    """Write the grade book as an HTML page, for staff or for one student.
 
-    pages: for staff, the path of each row's page.
+    Args:
+        row: If given, write this student's page, which shows nothing about other students.
+        pages: For the staff's page, the path of each student's page, in the order of `book.rows`.
     """
     rows = [row] if row else book.rows
     sets = (graded for shown in rows for graded in shown.sets)
     write_html(sets, out, "grade_book.html", book=book, rows=rows, pages=pages, for_staff=not row)
 
 
-#: Every format of a grade book by name.
+#: The function that writes each format of a grade book, by the name of the format.
 BOOK_FORMATS: dict[str, Callable[[GradeBook, TextIO], None]] = {
     "json": _write_json,
     "csv": _write_csv,

@@ -1,4 +1,4 @@
-"""Grades the students of a class of programs who have handed in logs instead."""
+"""Grade the students who submitted logs instead of a program."""
 
 import shutil
 from collections import defaultdict
@@ -24,16 +24,21 @@ def counting_logs(
     options: BatchOptions,
     logs: bool | None = None,
 ) -> Iterator[ProgramGrade]:
-    """Yield the grades, with those of their logs for students without any program.
+    """Yield `grades`, but grade the submitted logs of each student who submitted no program.
 
-    logs: whether they count.  Anybody can copy a log, so None counts them only in a class without
-    a skeleton; with one, their grade is in doubt.  They never pass a course's own tests.
+    Logs never count if the course has added its own tests.
+
+    Args:
+        logs: Whether submitted logs count. If None, they count only when a class is graded without
+            skeleton code. With skeleton code the grade is left for staff to decide, because anyone
+            can copy a log.
     """
     by_name = {one.name: one for one in submissions}
     with_program = {one.student.key for one in submissions if _has_program(one)}
     students = {one.student for one in submissions}
     is_class = len(students) > 1 or any(one.platform or one.members for one in students)
-    files: dict[object, dict[str, UserFile]] = defaultdict(dict)  # of all of a student's folders
+    # Each student's files, from all of that student's folders.
+    files: dict[object, dict[str, UserFile]] = defaultdict(dict)
     for one in submissions:
         files[one.student.key] |= {f"{one.name}/{path}": file for path, file in one.files.items()}
     may_count = (is_class if logs is None else logs) and not options.tests.test
@@ -59,7 +64,7 @@ def _has_program(submission: Submission) -> bool:
 
 
 def _keep(logs: LogSet, name: str, options: BatchOptions) -> None:
-    """Put the logs where those of a first run would be."""
+    """Copy submitted logs to where the logs of a program's first run are saved, if any are."""
     for test, log in logs.logs.items() if options.logs else ():
         assert options.logs is not None
         (path := log_path(options.logs, name, test, 1)).parent.mkdir(parents=True, exist_ok=True)

@@ -1,7 +1,8 @@
-"""Computes the final grades of a class, for logs and programs alike.
+"""Compute the final grades of a class, whether it submitted logs or programs.
 
-The sheet stores what each person has earned, and what staff have decided. Only
-`MarkSheet.final_grades` combines the two; reports, tables and exit codes read its result.
+A `MarkSheet` stores the points that each person has earned, and the decisions of staff. Only
+`MarkSheet.final_grades` combines the two. All reports, tables and exit codes use its result, so
+they cannot disagree.
 """
 
 from collections import Counter, defaultdict
@@ -25,10 +26,13 @@ _UNCLEAR_CORRECTION = "a correction that may mean this grade is not applied"
 
 
 class StaffChoices(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """What staff decide about the grades of a class.
+    """The staff's settings and corrections for the grades of a class.
 
-    assignments: those that go to the platform; none: those that most students have handed in.
-    columns: Canvas's column of each assignment, as `TITLE` or `mp2=TITLE`; its id serves, too.
+    Attributes:
+        assignments: The assignments to export to the learning platform. If it is empty, the
+            assignments that most students have submitted are exported.
+        columns: The Canvas column of each assignment, as `TITLE` or `mp2=TITLE`. A column's id can
+            be used instead of its title.
     """
 
     assignments: Sequence[Assignment] = ()
@@ -37,7 +41,7 @@ class StaffChoices(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     @property
     def titles(self) -> dict[Assignment | None, str]:
-        """The `columns` by their assignments; None: the only one."""
+        """The chosen Canvas column by assignment. The key is None if no assignment was named."""
         titles: dict[Assignment | None, str] = {}
         for column in self.columns:
             before, _, title = column.partition("=")
@@ -47,10 +51,12 @@ class StaffChoices(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class CountedWork(msgspec.Struct, frozen=True):
-    """The best of a person's `submissions` for one assignment.
+    """The submission that counts for one person and assignment, which is the best one.
 
-    max: the full marks of the tests that it was graded by; 0 if unknown.
-    doubt: why one of the submissions could not be graded; else "".
+    Attributes:
+        max: The full marks of the tests that it was graded with, or 0 if unknown.
+        doubt: The reason why one of the submissions could not be graded, or "".
+        submissions: The number of the person's submissions for this assignment.
     """
 
     path: str = ""
@@ -60,12 +66,16 @@ class CountedWork(msgspec.Struct, frozen=True):
 
 
 class PersonMark(msgspec.Struct, frozen=True):
-    """The points of one person before any correction, by assignment.
+    """One person's points for each assignment, before any correction.
 
-    is_certain: all of the person's submissions could be graded.
-    has_other: the person handed in something that is of no assignment, and earns nothing.
-    paths: those of the person's graded sets.  folders: the names under which they were handed in.
-    counted: by assignment, where "" is an unknown one.  Release 0.11 did not store it.
+    Attributes:
+        is_certain: Whether all of the person's submissions could be graded.
+        has_other: Whether the person submitted work that belongs to no assignment and earns
+            nothing.
+        paths: The paths of the person's graded log sets.
+        folders: The names under which these log sets were submitted.
+        counted: The best submission for each assignment. The key "" means an unknown assignment.
+            Release 0.11 did not store this field.
     """
 
     name: str
@@ -80,7 +90,10 @@ class PersonMark(msgspec.Struct, frozen=True):
 
     @classmethod
     def of(cls, who: Member, graded: Sequence[tuple[Student, GradedLogSet]]) -> "PersonMark":
-        """Return the mark of a person's sets.  A set without a section is in doubt."""
+        """Create a person's mark from the best of their submissions for each assignment.
+
+        A submission that could not be graded is recorded as a `doubt`, for staff to resolve.
+        """
         grades = sorted((grade for _, grade in graded), key=_merit, reverse=True)
         points, counted = {}, dict[str, CountedWork]()
         for kind in dict.fromkeys(grade.kind for grade in grades):
@@ -89,7 +102,7 @@ class PersonMark(msgspec.Struct, frozen=True):
             doubt = f"{worst.path}: " * (worst is not best) + str(worst.problem)
             doubt = "" if worst.sections else doubt
             counted[kind or ""] = CountedWork(best.path, best.maximum, doubt, len(rivals))
-            if kind and best.sections:  # the oldest scripts can give more than full marks
+            if kind and best.sections:  # The oldest scripts can give more than full marks.
                 points[kind] = min(best.section.total, best.section.max)
         is_certain = all(grade.sections for grade in grades)
         has_other = any(grade.sections and not grade.kind for grade in grades)
@@ -98,7 +111,7 @@ class PersonMark(msgspec.Struct, frozen=True):
 
     @property
     def who(self) -> Member:
-        """The person."""
+        """The name, id and platform of the person who has this mark."""
         return Member(self.name, self.id, self.platform)
 
 
@@ -108,9 +121,12 @@ def _merit(grade: GradedLogSet) -> tuple[object, ...]:
 
 
 class Decisions(NamedTuple):
-    """The corrections of each person by assignment, and why others could not be applied.
+    """The result of matching the staff's corrections to people.
 
-    unclear: the people whom one of those others may mean.
+    Attributes:
+        of: The corrections that apply, by person and assignment.
+        problems: A message for each correction that could not be applied.
+        unclear: The people to whom an ambiguous correction may refer.
     """
 
     of: Mapping[Member, Mapping[Assignment, Correction]]
@@ -119,7 +135,10 @@ class Decisions(NamedTuple):
 
 
 class MarkSheet(msgspec.Struct, frozen=True, dict=True):
-    """The marks of a class.  `maxima`: the full marks of each assignment that it is graded for."""
+    """The points of a class and the staff's decisions, from which final grades are computed.
+
+    `maxima` holds the full marks of each assignment for which the class is graded.
+    """
 
     marks: Sequence[PersonMark]
     maxima: Mapping[Assignment, int]
@@ -136,7 +155,10 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         inventory: Inventory | None = None,
         maxima: Mapping[Assignment, int] | None = None,
     ) -> "MarkSheet":
-        """Return the sheet of graded sets; `maxima`: that of `compute_maxima`."""
+        """Create a sheet from graded log sets, each paired with the student who submitted it.
+
+        `maxima` gives the full marks of each assignment, and defaults to `compute_maxima()`.
+        """
         people, sets = {}, defaultdict(list)
         for student, grade in graded:
             for who in student.people:
@@ -150,7 +172,12 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
     @cached_property
     def assignments(self) -> list[Assignment]:
-        """Those that go to the platform.  Old work beside the new must not replace its grade."""
+        """The assignments that are exported to the learning platform.
+
+        Unless staff have chosen, these are the assignments that most students submitted (or all, if
+        there is no majority), plus any with a chosen column. This keeps old work that a few
+        students submit again from replacing its grade.
+        """
         if self.choices.assignments:
             return sorted(self.maxima.keys() & self.choices.assignments)
         counts = Counter(kind for mark in self.marks for kind in mark.points)
@@ -160,17 +187,17 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
     @cached_property
     def everybody(self) -> list[PersonMark]:
-        """The marks, and an empty one for each student of the roster who handed in nothing."""
+        """All marks, plus an empty mark for each student on the roster who submitted nothing."""
         return [mark for mark, _ in self._people]
 
     @cached_property
     def _people(self) -> list[tuple[PersonMark, Enrolled]]:
-        """Everybody, with the roster's entry; an empty entry for those who are not on it."""
+        """Each person's mark and roster entry, which is empty if the person is not enrolled."""
         roster, index = self.roster or Roster(()), RosterIndex(self.roster)
         strangers = {*self.inventory.unknown, *self.inventory.left}
         people, present = [], set()
         for mark in self.marks:
-            # A roster may list a student twice, as for two sections.
+            # A roster may list a student twice, for example in two sections.
             found = [roster.students[n] for n in index.by_id(mark.who) or index.places(mark.who)]
             keys = {(student.name, student.id) for student in found}
             is_enrolled = len(keys) == 1 and label_of(mark.who) not in strangers
@@ -183,7 +210,10 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
     @cached_property
     def decisions(self) -> Decisions:
-        """Whom each correction means.  Of two for one grade, the later counts."""
+        """The staff's corrections, matched to people and assignments.
+
+        If two corrections apply to the same grade, the later one wins.
+        """
         decided: dict[Member, dict[Assignment, Correction]] = {}
         problems, unclear = [], set()
         for correction in self.choices.corrections:
@@ -192,7 +222,8 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
             people = {mark.who for mark in marks}
             kinds = [correction.assignment] if correction.assignment else [*TESTS]
             if not correction.assignment and correction.given is not None:
-                # With --kind, only the student's own work can make it ambiguous.
+                # With --kind, the assignment is ambiguous only if this student has also submitted
+                # the other one.
                 meant = {*self.choices.assignments, *(kind for m in marks for kind in m.counted)}
                 kinds = [
                     kind for kind in self.maxima if kind in meant or not self.choices.assignments
@@ -213,7 +244,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
     @cached_property
     def _indexes(self) -> list[RosterIndex]:
-        """The people by their own names and ids, and then by the names of their folders."""
+        """Two indexes of `_people`, to be tried in order: by name or id, and by folder name."""
         people, folders = [], []
         for mark, enrolled in self._people:
             aliases = [mark.id, label_of(mark.who), label_of(enrolled), *enrolled.aliases]
@@ -225,7 +256,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
     @cached_property
     def final_grades(self) -> dict[Member, dict[Assignment | None, FinalGrade]]:
-        """By person and assignment, for everybody who has handed in work or has a correction."""
+        """The final grades by person and assignment, for all with a submission or correction."""
         return {
             mark.who: grades
             for mark in self.everybody
@@ -237,8 +268,8 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         stored = CountedWork(doubt="" if mark.is_certain else "the machine has disturbed a run")
         works = mark.counted or dict.fromkeys((*mark.points, *[""] * mark.has_other), stored)
         other, corrections = works.get(""), self.decisions.of.get(mark.who, {})
-        # Work that shows no assignment may be for any of the class's.  It earns a certain 0 only
-        # if the class has just one.
+        # If the assignment of a submission is unknown, it may be meant for any of the class's
+        # assignments. It earns a definite 0 only if the class has just one.
         is_placed = other and (other.doubt or len(self.assignments) == 1)
         kinds: list[Assignment | None] = [
             kind
@@ -257,7 +288,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
             )
             doubt = work.doubt or (f"{other.path}: {other.doubt}" if other and other.doubt else "")
             if earned is not None and earned >= most:
-                doubt = ""  # what could not be graded cannot be better
+                doubt = ""  # An ungraded submission cannot be better than full marks.
             earned = None if doubt else 0 if work is other and not earned else earned
             correction = corrections.get(kind) if kind else None
             if mark.who in self.decisions.unclear:
@@ -269,10 +300,10 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     def pair_final_sets(
         self, graded: Iterable[GradedLogSet]
     ) -> Iterator[tuple[GradedLogSet | None, GradedLogSet]]:
-        """Yield each set that counts, with the same set as reports show it.
+        """Yield each log set that counts, paired with a copy that has the final grade applied.
 
-        A group's set comes once for each member if their grades differ. A correction for somebody
-        who has handed in nothing comes last, without a graded set.
+        A group's set is yielded once for each member if the members' grades differ. Corrections for
+        people who submitted nothing come last, with None as the first item.
         """
         owners = defaultdict(list)
         for who, grades in self.final_grades.items():
@@ -281,7 +312,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         known = {path for mark in self.marks for path in mark.paths}
         for grade in graded:
             shared = owners[grade.path, grade.kind]
-            if grade.path not in known:  # release 0.11 stored no path for the members of a group
+            if grade.path not in known:  # Release 0.11 stored no path for the members of a group.
                 yield grade, grade
             elif len({(final.points, final.doubt, *final.notes) for _, final in shared}) > 1:
                 for who, final in shared:
@@ -294,16 +325,16 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
                 yield None, final.apply(GradedLogSet(label_of(who), final.kind))
 
     def list_final_sets(self, graded: Iterable[GradedLogSet]) -> list[GradedLogSet]:
-        """Return the sets that reports show; see `pair_final_sets`."""
+        """Return the log sets that count, with their final grades applied, for use in reports."""
         return [shown for _, shown in self.pair_final_sets(graded)]
 
     def corrected(self, grade: GradedLogSet) -> GradedLogSet:
-        """Return one set with its final grade, for programs of release 0.11."""
+        """Return a log set with its final grade applied. This exists for users of release 0.11."""
         return next((shown for source, shown in self.pair_final_sets([grade]) if source), grade)
 
     @property
     def problems(self) -> list[str]:
-        """What staff have to settle about files, people, corrections and grades, in sentences."""
+        """Messages about the files, people, corrections and grades that staff must look into."""
         settled = {
             label_of(who)
             for who, corrections in self.decisions.of.items()
@@ -320,7 +351,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
     @property
     def remarks(self) -> list[str]:
-        """A sentence for each correction, with the points that the grader gave."""
+        """A note for staff about each applied correction, including the points before it."""
         remarks = (
             f"{label_of(who)}{f', {kind.upper()}' if final.correction.assignment else ''}. "
             f"{final.notes[0]}"

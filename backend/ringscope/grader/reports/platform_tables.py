@@ -1,4 +1,8 @@
-"""The tables that Canvas and Moodle import, and what an import would do to the grades there."""
+"""Write the grade tables that Canvas and Moodle import, and describe what an import would change.
+
+An import overwrites grades on the platform. So the table is checked against the roster, which is
+the platform's own export, to find the right column, scale the points and keep existing grades.
+"""
 
 import csv
 import re
@@ -18,25 +22,27 @@ from ringscope.intake.tables import plain_key
 from ringscope.intake.values import UnreadableError, read_number, shown
 from ringscope.phrasing import join_words, pluralize
 
-#: The platforms that import a table, by its format.
+#: The name of each platform that imports a table, by the name of its format.
 IMPORTERS = {"canvas": "Canvas", "moodle": "Moodle"}
 #: How Canvas writes that a student is excused.
 EXCUSED = "EX"
-#: The title of a column that Canvas does not have yet.
+#: The value of --column that requests a new column in Canvas.
 NEW_COLUMN = "new"
 _NUMBERED = r"\b(mp|machine (problem|programming)( assignment)?|programming assignment) ?0?{}\b"
-#: How courses call an assignment, in small letters and with blanks for all signs.
+#: Patterns for the titles that courses give each assignment. They match lowercase text in which
+#: spaces replace all punctuation.
 _NAMES: Mapping[Assignment, str] = {
     "mp1": _NUMBERED.format(1) + r"|\b(group )?membership( protocol)?\b",
     "mp2": _NUMBERED.format(2) + r"|\b(key ?value|kv) ?store\b",
 }
-#: A title with any other word, such as `MP2 Report`, may be that of other work.
+#: Extra words that a title may contain. A title with any other word, such as `MP2 Report`, may
+#: belong to different work.
 _HARMLESS = re.compile(
     r"\b(cs ?425|(programming )?assignment|program|code|auto ?grade[dr]?|submission|implementation"
     r"|fault tolerant|distributed|gossip|a|the|\d+ (points|pts))\b"
 )
 _ID = re.compile(r"\s*\((\d+)\)$")
-#: A correction beyond this many times the full marks is a slip, and no bonus.
+#: A correction above this multiple of the full marks is probably a typo, and causes a warning.
 _MAX_BONUS = 2
 _Grades = Mapping[Assignment | None, FinalGrade]
 _GROUPS = (
@@ -46,7 +52,7 @@ _GROUPS = (
 
 
 class GradeChange(msgspec.Struct, frozen=True):
-    """A grade that the roster has, and that an import would replace."""
+    """An existing grade on the learning platform that importing the table would replace."""
 
     student: str
     column: str
@@ -55,14 +61,18 @@ class GradeChange(msgspec.Struct, frozen=True):
 
 
 class PlatformTable(msgspec.Struct, frozen=True):
-    """What the table for a platform does there.
+    """A description of what importing the grade table into Canvas or Moodle would do.
 
-    assignments: those whose points it has.  columns: where the points of each go.
-    choices: the columns that the roster has.
-    remarks: what staff have to know before they import it, apart from the `changes`.
-    problem: why there is no table; else "".
-    maxima: by column, the platform's maximum, to which the points are scaled; none if not known.
-    doubts: what staff have to settle, although there is a table.
+    Attributes:
+        form: The name of the format, "canvas" or "moodle".
+        assignments: The assignments whose points are in the table.
+        columns: The title of the column for each assignment.
+        choices: The Canvas columns on the roster, from which staff can choose.
+        changes: The existing grades that an import would replace.
+        remarks: Other things that staff should know before the import.
+        problem: The reason why the table cannot be written, or "".
+        maxima: The platform's full marks for each column, if known. Points are scaled to them.
+        doubts: Questions for staff to decide, which do not prevent writing the table.
     """
 
     form: str
@@ -78,12 +88,12 @@ class PlatformTable(msgspec.Struct, frozen=True):
 
     @property
     def problems(self) -> list[str]:
-        """All that staff have to settle, in sentences."""
+        """The reason why the table cannot be written, or else the open questions for staff."""
         return [self.problem] if self.problem else [*self.doubts]
 
     @property
     def account(self) -> list[str]:
-        """The remarks and the changes, in sentences."""
+        """The notes for staff, followed by a sentence that lists the grades to be replaced."""
         if not self.changes:
             return [*self.remarks]
         has_both = len({*self.columns.values()}) > 1
@@ -97,7 +107,7 @@ class PlatformTable(msgspec.Struct, frozen=True):
 
 
 def platform_tables(sheet: MarkSheet) -> list[PlatformTable]:
-    """Return the account of the table for each platform whose ids somebody has."""
+    """Describe the import table for Canvas and for Moodle, if any student has an id there."""
     tables = []
     for form, platform in IMPORTERS.items():
         if sheet.assignments and any(can_import(who, form) for who in sheet.final_grades):
@@ -113,18 +123,28 @@ def platform_tables(sheet: MarkSheet) -> list[PlatformTable]:
 
 
 def write_platform_table(sheet: MarkSheet, form: str, out: TextIO) -> None:
-    """Write the table of one of `IMPORTERS`; raises `IntakeError` if it could do harm."""
+    """Write the CSV table for the platform `form`, which is "canvas" or "moodle".
+
+    Raises `IntakeError` if the table cannot be imported, or if it is unclear which column to fill.
+    """
     check_importable(sheet.final_grades, form)
     csv.writer(out, lineterminator="\n").writerows(_Export(sheet, form).lines())
 
 
 def can_import(who: Member, form: str) -> bool:
-    """Return whether a platform knows somebody by this id; anonymous grading gives none."""
+    """Return whether the person has a numeric id on the platform `form`, as an import requires.
+
+    Downloads for anonymous grading have no such ids.
+    """
     return who.platform == IMPORTERS[form] and who.id.isdecimal()
 
 
 def check_importable(people: Iterable[Member], form: str, roster: Roster | None = None) -> None:
-    """Raise `IntakeError` if a platform knows none of `people` by their ids, or takes no points."""
+    """Raise `IntakeError` if grades cannot be imported into the platform `form`.
+
+    That is the case if none of `people` has an id there, or if Moodle grades by a scale of words
+    instead of points.
+    """
     _check_worksheet(roster if form == "moodle" else None)
     if any(can_import(who, form) for who in people):
         return
@@ -142,13 +162,16 @@ def check_importable(people: Iterable[Member], form: str, roster: Roster | None 
 
 
 def check_columns(choices: StaffChoices, roster: Roster | None) -> None:
-    """Raise `IntakeError` for a chosen column that does not exist, before any grading."""
+    """Raise `IntakeError` unless each chosen Canvas column is "new" or exists on the roster.
+
+    Call this before grading, to fail early.
+    """
     for title in choices.titles.values():
         _chosen_column(title, _roster_of(roster, "canvas"))
 
 
 def _check_worksheet(roster: Roster | None) -> None:
-    """Raise `IntakeError` if Moodle grades by a scale; it then skips every row that has points."""
+    """Raise `IntakeError` if Moodle grades by a scale of words, since it then ignores points."""
     for text in _roster_of(roster, "moodle").maxima.values():
         if "\n" in text or (text and _number(text.replace(",", ".")) is None):
             raise IntakeError(
@@ -159,11 +182,12 @@ def _check_worksheet(roster: Roster | None) -> None:
 
 
 def _roster_of(roster: Roster | None, form: str) -> Roster:
+    """Return `roster` if the platform `form` exported it, and an empty roster otherwise."""
     return roster if roster and roster.platform == IMPORTERS[form] else Roster(())
 
 
 def _chosen_column(asked: str, roster: Roster) -> str | None:
-    """Return the roster's heading for a title or an id; None: a new column."""
+    """Return the roster's heading for a column's title or id, or None if a new column is wanted."""
     if not roster.maxima:
         raise IntakeError("--column chooses among Canvas's columns; add its grades as the roster")
     for key_of in str, lambda title: _ID.sub("", title), lambda title: "".join(_ID.findall(title)):
@@ -184,7 +208,10 @@ def _is_title_of(kind: Assignment, title: str) -> bool:
 
 
 class _Export:
-    """The cells of a sheet for one platform; raises `IntakeError` if their place is in doubt."""
+    """Builds the rows of the import table for one platform.
+
+    The constructor raises `IntakeError` if it is unclear which column the points belong in.
+    """
 
     def __init__(self, sheet: MarkSheet, form: str) -> None:
         self._sheet, self._form, self._platform = sheet, form, IMPORTERS[form]
@@ -196,7 +223,8 @@ class _Export:
         self._scaled: list[str] = []
         self._warnings: list[str] = []
         self._rows: dict[Member, list[str]] = {}
-        self._left_out: dict[str, list[str]] = defaultdict(list)  # by the reason
+        # The names of the people who get no row, by reason.
+        self._left_out: dict[str, list[str]] = defaultdict(list)
         for who, grades in sheet.final_grades.items():
             if reason := self._add(who, grades):
                 self._left_out[reason].append(who.name)
@@ -220,7 +248,7 @@ class _Export:
         return columns
 
     def _of_moodle(self) -> dict[Assignment, str]:
-        """A worksheet is that of one assignment there, so ours are added up."""
+        """Map all assignments to the worksheet's only grade column, where their points add up."""
         sheet, title = self._sheet, self._roster.words.grade
         _check_worksheet(self._roster)
         most = self._roster.maxima.get(title)
@@ -234,13 +262,13 @@ class _Export:
         return dict.fromkeys(sheet.assignments, title)
 
     def _maximum(self, title: str) -> float | None:
-        """Return what a column of the roster is worth.
+        """Return the full marks of a column on the roster.
 
-        None means that the roster has no positive number for it, as for extra credit. Then the
-        points are not scaled, because a guess could multiply every grade.
+        Returns None if the roster has no positive number for the column, as for extra credit. Then
+        the points are not scaled, because a wrong guess could multiply every grade.
         """
         text, is_canvas = self._roster.maxima.get(title, ""), self._form == "canvas"
-        # Moodle groups no digits, and may write three decimals.
+        # Moodle uses no thousands separator, so a comma is a decimal mark even before three digits.
         most = _number(text if is_canvas else text.replace(",", "."))
         return tidy(most) if most is not None and 0 < most < inf else None
 
@@ -253,7 +281,7 @@ class _Export:
         )
 
     def _add(self, who: Member, grades: _Grades) -> str:
-        """Add the row of a person; return why there is none, or ""."""
+        """Add a row for the person and return "", or return the reason for leaving it out."""
         finals = [grades[kind] for kind in self._columns if kind in grades]
         decided = {final.correction.points for final in finals if final.correction}
         if "dropped" in decided:
@@ -272,7 +300,7 @@ class _Export:
         most = self._maxima.get(self._titles[0], inf)
         if self._form == "moodle" and float(cells[0]) > most:
             return f"Moodle skips a grade above its maximum of {most}; correct it to full marks"
-        # Canvas takes an empty cell for a deleted grade, so the roster's own has to be repeated.
+        # Canvas deletes a grade if its cell is empty, so we repeat the roster's existing grade.
         before = [self._before(who, title) for title in self._titles]
         whole = [new or old for new, old in zip(cells, before, strict=True)]
         if None in whole:
@@ -281,7 +309,10 @@ class _Export:
         return ""
 
     def _cell(self, who: Member, grades: _Grades, title: str) -> str:
-        """Return what a person gets in a column; "" if there is nothing to say."""
+        """Return the person's new grade for the column `title`, or "" if there is none.
+
+        This also records notes about corrections that are scaled or suspiciously high.
+        """
         kinds, before = self._kinds(title), self._before(who, title)
         finals = [grades[kind] for kind in kinds if kind in grades]
         is_corrected = any(final.correction for final in finals)
@@ -305,11 +336,17 @@ class _Export:
         return cell
 
     def _before(self, who: Member, title: str) -> str | None:
-        """Return the grade that the platform has; "": none; None: the roster does not tell."""
+        """Return the person's existing grade on the platform.
+
+        The result is "" if there is no grade yet, and None if the roster lacks the information.
+        """
         return self._enrolled.get(who.id, Enrolled("")).grades.get(title)
 
     def lines(self) -> Iterator[Sequence[str]]:
-        """Yield the rows.  Canvas gets no `Points Possible`, which would change its assignment."""
+        """Yield the heading and the rows of the CSV table.
+
+        There is no `Points Possible` row, because Canvas would use it to change the assignment.
+        """
         words = self._roster.words
         if self._form == "canvas":
             yield "Student", "ID", "Section", *map(csv_cell, self._titles)
@@ -320,12 +357,12 @@ class _Export:
             if self._form == "canvas":
                 kept = (cell if _number(cell) is not None else csv_cell(cell) for cell in cells)
                 yield name, who.id, csv_cell(enrolled.section), *kept
-            else:  # Moodle keeps a grade that has changed since the time in the last column
+            else:  # Moodle keeps a grade that has changed since the time in the last column.
                 since = "-" if enrolled.modified in ("", "-") else csv_cell(enrolled.modified)
                 yield csv_cell(words.participant + who.id), name, *cells, since
 
     def table(self) -> PlatformTable:
-        """Return what the table does on the platform."""
+        """Return a description of what importing this table would do."""
         changes = [
             GradeChange(label_of(who), title, before, cell)
             for who, cells in self._rows.items()
@@ -341,7 +378,10 @@ class _Export:
         )  # fmt: skip
 
     def _list_doubts(self) -> list[str]:
-        """The classmates' work must not decide that somebody gets no grade."""
+        """Ask staff to confirm the exported assignment if some students have only the other one.
+
+        By default the majority's assignment is exported, and these students would get no grade.
+        """
         sheet, kinds = self._sheet, self._columns.keys()
         if sheet.choices.assignments or not any(
             mark.points and kinds.isdisjoint(mark.points) for mark in sheet.marks

@@ -1,4 +1,4 @@
-"""The grade of one student as Gradescope, PrairieLearn and GitHub Actions read it."""
+"""Write one student's grade in the formats of Gradescope, PrairieLearn and GitHub Actions."""
 
 import logging
 import re
@@ -18,7 +18,7 @@ from ringscope.output import check_output
 from ringscope.phrasing import escape_unprintable
 
 GRADESCOPE_FILE = "results.json"
-#: On Windows these names are devices, with any ending.
+#: File names that Windows reserves for devices, whatever their extension.
 _DEVICE = re.compile(r"^(con|prn|aux|nul|(com|lpt)[\d¹²³])(?=\.|$)", re.IGNORECASE)
 
 
@@ -28,11 +28,14 @@ def write_gradescope(
     *remarks: str,
     extra: Mapping[str, object] | None = None,
 ) -> None:
-    """Write the results of one submission; several are an error.
+    """Write Gradescope's `results.json` for the log sets of a single submission.
 
-    If both rubrics were graded, the official points count and the strict checks have no weight.
-    Without a final grade there is no score, since Gradescope would record any number.
-    extra: further fields for its `extra_data`.
+    If both rubrics were graded, the official points count and the strict checks have no weight. If
+    a set has no final grade, the score is omitted, because Gradescope would record any number.
+
+    Args:
+        remarks: Lines to show before the notes on the grades.
+        extra: Additional fields for Gradescope's `extra_data`.
     """
     sets = list(grades)
     tests = [
@@ -79,9 +82,9 @@ def write_gradescope_folders(grades: Iterable[GradedLogSet], folder: Path) -> No
     submissions: dict[str, list[GradedLogSet]] = {}
     for grade in grades:
         submissions.setdefault(grade.path, []).append(grade)
-    try:  # the folder that all of them lie in says nothing about any
+    try:  # Leave the common parent folder out of the names.
         common = commonpath({path.rpartition("/")[0] for path in submissions if "/" in path}) + "/"
-    except ValueError:  # some are absolute and some are not, or none is in a folder
+    except ValueError:  # Absolute and relative paths are mixed, or no path has a folder.
         common = ""
     taken: set[str] = set()
     for path, sets in submissions.items():
@@ -98,14 +101,17 @@ def write_gradescope_folders(grades: Iterable[GradedLogSet], folder: Path) -> No
 
 
 def folder_name(path: str) -> str:
-    """Return a name for a folder that no system has trouble with."""
+    """Turn a path into a single folder name that is valid on Linux, macOS and Windows."""
     parts = [part for part in path.replace("\\", "/").split("/") if part not in ("", ".", "..")]
-    name = re.sub(r"[^\w.-]|\.$", "_", "_".join(parts)[-150:])  # Windows drops a final dot
+    name = re.sub(r"[^\w.-]|\.$", "_", "_".join(parts)[-150:])  # Windows drops a final dot.
     return _DEVICE.sub(r"\g<0>_", name) or "submission"
 
 
 def write_prairielearn(sets: Sequence[GradedLogSet], out: TextIO, message: str) -> None:
-    """Write the results of an external grader.  A program that is not built costs no attempt."""
+    """Write the results file of a PrairieLearn external grader.
+
+    A program that fails to build is reported as not gradable, so the student loses no attempt.
+    """
     whole = _whole(sets)
     tests = [
         {
@@ -131,9 +137,10 @@ def write_prairielearn(sets: Sequence[GradedLogSet], out: TextIO, message: str) 
 
 
 def write_github(sets: Sequence[GradedLogSet], out: TextIO) -> None:
-    """Write annotations as commands of a workflow; the last two have the points.
+    """Write the grade as GitHub Actions annotations. If it is final, the last two hold the points.
 
-    Each text of a student is the message of a command, so it cannot be a command itself.
+    Text from a student appears only as the escaped message of a workflow command, so it cannot
+    inject a command.
     """
     whole = _whole(sets)
     points = {"totalPoints": whole.total, "maxPoints": whole.max}
