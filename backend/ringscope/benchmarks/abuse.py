@@ -59,15 +59,15 @@ class User:
 
     def work(self, clicks: int, pause: float = PAUSE) -> "User":
         """Start a run, send `clicks` actions about `pause` seconds apart, and return `self`."""
-        chance = random.Random(self.number)
-        time.sleep(chance.uniform(0, 2 * pause))  # Users do not all start at once.
+        rng = random.Random(self.number)
+        time.sleep(rng.uniform(0, 2 * pause))  # Users do not all start at once.
         while not self.run:
             with self._refusable():
                 self.run = self._timed(start_run, self.address, 10, 10_000, seed=self.number)
         viewer = Viewer(self.address)
         self._timed(_answer, viewer, "watch", run=self.run)
         for _ in range(clicks):
-            _look_on(viewer, chance.uniform(0, 2 * pause))
+            _look_on(viewer, rng.uniform(0, 2 * pause))
             line = f"CREATE mine{len(self.saved) + self.refused} {self.number}"
             info = self._timed(_answer, viewer, "act", run=self.run, line=line)
             if info.get("status") == _FULL:
@@ -79,10 +79,10 @@ class User:
         viewer.socket.close()
         return self
 
-    def _timed(self, work: Callable[..., T], *what: Any, **more: Any) -> T:
+    def _timed(self, work: Callable[..., T], *args: Any, **kwargs: Any) -> T:
         began = time.perf_counter()
         try:
-            return work(*what, **more)
+            return work(*args, **kwargs)
         finally:
             self.waited.append(time.perf_counter() - began)
 
@@ -210,20 +210,20 @@ def full_disk(process: int) -> Iterator[None]:
 
 def abuse(bench: Bench) -> None:
     """Measure ordinary users' response times and lost actions while the server is being flooded."""
-    number, seconds = bench.scale.users, bench.scale.seconds
-    with started(bench.folder("abuse")) as (address, process), misused(address, 40 * number):
-        with ThreadPoolExecutor(number) as pool:
+    user_count, seconds = bench.scale.users, bench.scale.seconds
+    with started(bench.folder("abuse")) as (address, process), misused(address, 40 * user_count):
+        with ThreadPoolExecutor(user_count) as pool:
             clicks = int(seconds / PAUSE)
-            users = [User(address, one) for one in range(number)]
-            working = [pool.submit(user.work, clicks) for user in users]
+            users = [User(address, index) for index in range(user_count)]
+            futures = [pool.submit(user.work, clicks) for user in users]
             time.sleep(seconds / 3)
             with full_disk(process):
                 time.sleep(seconds / 3)
-            for one in working:
-                one.result()
+            for future in futures:
+                future.result()
         lost = sum(len(missing(user)) for user in users)
-    waited = sorted(1000 * one for user in users for one in user.waited)
-    note = f"{number} users while the server is misused, {len(waited)} answers"
+    waited = sorted(1000 * duration for user in users for duration in user.waited)
+    note = f"{user_count} users while the server is misused, {len(waited)} answers"
     for name, share in ("p50", 0.5), ("p95", 0.95), ("longest", 1.0):
         bench.add(f"abuse.{name}", "ms", [waited[int(share * (len(waited) - 1))]], note)
     refused = sum(user.refused for user in users)

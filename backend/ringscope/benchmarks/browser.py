@@ -50,7 +50,7 @@ def frames(bench: Bench) -> None:
             Cluster(scenario, seed=SEED, trace=False),
             HistoryBuilder(scenario.placement),
         )
-        drawing = FrameBuilder("bench", cluster, history)
+        frame_builder = FrameBuilder("bench", cluster, history)
         encode = msgspec.json.Encoder().encode
         rates, size = [], 0
         with nothing_collected():
@@ -61,7 +61,7 @@ def frames(bench: Bench) -> None:
                     began = bench.clock()
                     for event in events:
                         history.on_event(event)
-                    frame = encode(drawing.changes("running", (sample * ticks + tick) / 25))
+                    frame = encode(frame_builder.changes("running", (sample * ticks + tick) / 25))
                     seconds += bench.clock() - began
                     size = max(size, len(frame)) if sample else 0
                 rates.append(ticks / seconds)
@@ -99,12 +99,12 @@ def started(instance: Path, *options: str, of: Path | None = None) -> Iterator[t
         env={**os.environ, "PYTHONUNBUFFERED": "1"},
     )
     assert process.stdout is not None
-    said = ""
+    output = ""
     try:
-        while (found := re.search(r"http://127\.0\.0\.1:\d+", said)) is None:
+        while (found := re.search(r"http://127\.0\.0\.1:\d+", output)) is None:
             if not (line := process.stdout.readline()):
-                raise CannotMeasureError(f"the server did not start: {said}")
-            said += line
+                raise CannotMeasureError(f"the server did not start: {output}")
+            output += line
         yield found.group(), process.pid
     finally:
         process.send_signal(signal.SIGINT)
@@ -149,11 +149,11 @@ def rewind(bench: Bench) -> None:
     """
     ticks = bench.scale.ticks
     with ExitStack() as servers:
-        addresses = [servers.enter_context(one) for one in _servers(bench, "rewind")]
+        addresses = [servers.enter_context(server) for server in _servers(bench, "rewind")]
         for peers in bench.scale.drawn:
             runs = [
-                f"{one}/api/runs/{start_run(one, peers, ticks, tick=ticks, paused=True)}"
-                for one in addresses
+                f"{address}/api/runs/{start_run(address, peers, ticks, tick=ticks, paused=True)}"
+                for address in addresses
             ]
             waited = in_turns([_jumper(bench, run) for run in runs], 30)
             note = f"from asking for the state of any of {ticks} ticks to having it, {peers} peers"
@@ -226,10 +226,10 @@ def viewers(bench: Bench) -> None:
     client knows when each tick was requested. Each delay includes that request, so it is an upper
     bound.
     """
-    number, seconds = bench.scale.viewers, bench.scale.seconds
+    viewer_count, seconds = bench.scale.viewers, bench.scale.seconds
     with serving(bench.folder("viewers")) as address:
         run = start_run(address, 10, 2000, paused=True)
-        driver, *watching = (Viewer(address) for _ in range(number + 1))
+        driver, *watching = (Viewer(address) for _ in range(viewer_count + 1))
         for viewer in watching:
             viewer.send("watch", run=run)
             viewer.receive("430")
@@ -269,13 +269,15 @@ def report(bench: Bench, delays: list[float]) -> None:
     if not delays:
         bench.miss("viewers", "no frame arrived")
         return
-    number = bench.scale.viewers
+    viewer_count = bench.scale.viewers
     waited = sorted(1000 * delay for delay in delays)
-    note = f"from asking for a tick to its frame, {number} viewers, {TICKS_PER_SECOND} ticks/s"
+    note = (
+        f"from asking for a tick to its frame, {viewer_count} viewers, {TICKS_PER_SECOND} ticks/s"
+    )
     for name, share in ("p50", 0.5), ("p95", 0.95):
         bench.add(f"viewers.{name}", "ms", [waited[int(share * (len(waited) - 1))]], note)
-    rate = len(waited) / number / bench.scale.seconds
-    bench.add("viewers.rate", "frame/s", [rate], f"for each of {number} viewers")
+    rate = len(waited) / viewer_count / bench.scale.seconds
+    bench.add("viewers.rate", "frame/s", [rate], f"for each of {viewer_count} viewers")
 
 
 # --- A browser ------------------------------------------------------------------------------------
@@ -323,12 +325,12 @@ def find_chromium() -> str | None:
     if chosen := os.environ.get("RINGSCOPE_CHROMIUM"):
         return shutil.which(chosen)
     folders = [os.environ[name] for name in _WINDOWS_FOLDERS if name in os.environ]
-    places = [str(Path(folder, file)) for file in _WINDOWS_BROWSERS for folder in folders]
-    if found := next(filter(None, map(shutil.which, [*_NAMES, *places])), None):
+    windows_paths = [str(Path(folder, file)) for file in _WINDOWS_BROWSERS for folder in folders]
+    if found := next(filter(None, map(shutil.which, [*_NAMES, *windows_paths])), None):
         return found
     with sync_playwright() as playwright:
-        own: str = playwright.chromium.executable_path
-    return own if Path(own).is_file() else None
+        bundled: str = playwright.chromium.executable_path
+    return bundled if Path(bundled).is_file() else None
 
 
 @contextmanager
@@ -396,7 +398,7 @@ def page(bench: Bench) -> None:
                 seconds = bench.scale.seconds / 3
                 samples[name].append([frame_rates(window, seconds) for _ in range(3)])
     for name, sides in samples.items():
-        drawn, shown = ([[float(one[n]) for one in side] for side in sides] for n in (0, 1))
+        drawn, shown = ([[float(rates[n]) for rates in side] for side in sides] for n in (0, 1))
         bench.add_sides(f"page.{name}", "frame/s", drawn, f"drawn by the browser, {peers} peers")
         note = f"different ticks shown, {peers} peers, at {speed} ticks/s"
         bench.add(f"page.{name}.ticks", "tick/s", shown[0], note)

@@ -36,7 +36,7 @@ def bugs(bench: Bench) -> None:
         missed = sum(seconds is None for seconds in times.values())
         gave_up = f"{missed} of {len(seeds)} searches gave up, and count with their limit"
         note = gave_up if missed else ""
-        values = [scale.bug_seconds if one is None else one for one in times.values()]
+        values = [scale.bug_seconds if seconds is None else seconds for seconds in times.values()]
         bench.add(f"bug.{name}", "s", values, note)
     note = f"of {len(names)} bugs, within {scale.bug_seconds:g} s each"
     bench.add("bugs.found", "%", [100 * count / len(names) for count in found.values()], note)
@@ -61,8 +61,8 @@ def fresh_mutants(seed: int) -> Iterator[tuple[str, Mutant, Scenario]]:
 
     A mutant that already fails in its node's own scenario is skipped, because it needs no search.
     """
-    every = [(name, one) for name in SOUND for one in mutants_of(planted_source(name))]
-    for name, mutant in Random(seed).sample(every, len(every)):
+    candidates = [(name, mutant) for name in SOUND for mutant in mutants_of(planted_source(name))]
+    for name, mutant in Random(seed).sample(candidates, len(candidates)):
         scenario = scenario_of(from_source(name, mutant.source))
         if first_violation(scenario, scenario.seed) is None:
             yield name, mutant, scenario
@@ -73,9 +73,9 @@ def alarms(bench: Bench) -> None:
     count, total = bench.scale.sound_schedules, 0
     for name in SOUND:
         began = time.process_time()
-        *_, tried = search(RandomSchedules(planted_scenario(name)), 0, count)
+        *_, progress = search(RandomSchedules(planted_scenario(name)), 0, count)
         rate = count / (time.process_time() - began)
-        numbers = sorted(number for some in tried.broken.values() for number in some)
+        numbers = sorted(number for violating in progress.broken.values() for number in violating)
         total += len(numbers)
         note = f"alarms in the schedules {numbers[:10]}" if numbers else "no alarm"
         bench.add(f"sound.{name}", "schedule/s", [rate], note)
@@ -88,9 +88,9 @@ def seconds_to_find(scenario: Scenario, seed: int, limit: float) -> float | None
     survey.cache_clear()
     began = time.process_time()
     with closing(search(plan, findings=0)) as searching:
-        for tried in searching:
+        for progress in searching:
             if (seconds := time.process_time() - began) > limit:
                 break
-            if tried.broken:
+            if progress.broken:
                 return seconds
     return None

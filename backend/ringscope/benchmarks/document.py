@@ -105,7 +105,11 @@ def rewritten(text: str, results: BenchmarkResults) -> str:
 def _figures(results: BenchmarkResults) -> str:
     """Return the Markdown table of `HEADLINES`, plus every measurement that misses its target."""
     shown = {name for row in HEADLINES.values() for name in row}
-    missed = [one.name for one in results.figures if one.met is False and one.name not in shown]
+    missed = [
+        figure.name
+        for figure in results.figures
+        if figure.met is False and figure.name not in shown
+    ]
     headlines = HEADLINES | {f"`{name}`": Headline(name) for name in missed}
     return _table(results, headlines, _COLUMNS[: 4 if _has_ratios(results) else 3])
 
@@ -117,32 +121,36 @@ def _versus(results: BenchmarkResults) -> str:
     """
     if not _has_ratios(results):
         return ""
-    headlines = {words: Headline(row.ratio) for words, row in HEADLINES.items() if row.ratio}
+    headlines = {label: Headline(row.ratio) for label, row in HEADLINES.items() if row.ratio}
     return f"{_machine(results)}\n\n{_table(results, headlines, (_COLUMNS[0], _COLUMNS[-1]))}"
 
 
 def _has_ratios(results: BenchmarkResults) -> bool:
-    return any(one.name == row.ratio for one in results.figures for row in HEADLINES.values())
+    return any(figure.name == row.ratio for figure in results.figures for row in HEADLINES.values())
 
 
 def _table(
     results: BenchmarkResults, headlines: dict[str, Headline], columns: tuple[str, ...]
 ) -> str:
-    measured = {one.name: one for one in results.figures}
+    measured = {figure.name: figure for figure in results.figures}
     rows = [f"| {' | '.join(columns)} |", "|---" * len(columns) + "|"]
-    for words, row in headlines.items():
+    for label, row in headlines.items():
         cells = (name and _cell(measured.get(name)) for name in row[: len(columns) - 1])
-        rows.append(f"| {' | '.join((words, *cells))} |")
+        rows.append(f"| {' | '.join((label, *cells))} |")
     return "\n".join(rows)
 
 
-def _cell(one: Measurement | None) -> str:
+def _cell(figure: Measurement | None) -> str:
     """Format a measurement as its median and, if it was repeated, its range."""
-    if one is None:
+    if figure is None:
         return "not measured"
-    unit = "" if one.unit == "times" else f" {one.unit}"
-    spread = f" ({number(one.low, 3)}\N{EN DASH}{number(one.high, 3)})" if one.repeats > 1 else ""
-    return f"{number(one.median, 3)}{unit}{spread}"
+    unit = "" if figure.unit == "times" else f" {figure.unit}"
+    spread = (
+        f" ({number(figure.low, 3)}\N{EN DASH}{number(figure.high, 3)})"
+        if figure.repeats > 1
+        else ""
+    )
+    return f"{number(figure.median, 3)}{unit}{spread}"
 
 
 def _machine(results: BenchmarkResults) -> str:
@@ -195,16 +203,18 @@ def memory(results: BenchmarkResults) -> go.Figure | None:
 
 def ratios(results: BenchmarkResults) -> go.Figure | None:
     """Plot the speed relative to the course's C++ program, or return None if data is lacking."""
-    found = {name: one for one in results.figures if (name := one.name).startswith("ratio.")}
+    found = {
+        name: figure for figure in results.figures if (name := figure.name).startswith("ratio.")
+    }
     if not found:
         return None
-    medians = [one.median for one in found.values()]
+    medians = [figure.median for figure in found.values()]
     plot = _plot(
         "Against the C++ reference, turn by turn",
         ("times as fast as the reference (1: the same)", ""),
         go.Scatter(
             name="measured", x=medians, y=list(found), error_x=_spread(found), mode="markers+text",
-            marker={"color": _BLUE, "size": 10}, text=[f"{one:.3g}" for one in medians],
+            marker={"color": _BLUE, "size": 10}, text=[f"{median:.3g}" for median in medians],
             textposition="top center",
         ),
     )  # fmt: skip
@@ -221,21 +231,21 @@ PLOTS: dict[str, Callable[[BenchmarkResults], go.Figure | None]] = {
 
 
 def _by_peers(results: BenchmarkResults, pattern: str) -> dict[int, Measurement]:
-    found = ((re.fullmatch(pattern, one.name), one) for one in results.figures)
-    return {int(match[1]): one for match, one in found if match}
+    found = ((re.fullmatch(pattern, figure.name), figure) for figure in results.figures)
+    return {int(match[1]): figure for match, figure in found if match}
 
 
 def _points(name: str, points: dict[int, Measurement], colour: str, symbol: str) -> go.Scatter:
     """Return a trace of the medians, with error bars from the lowest to the highest value."""
     marker = {"color": colour, "size": 8, "symbol": symbol}
-    x, y = list(points), [one.median for one in points.values()]
-    look = {"mode": "markers+lines", "marker": marker, "line": {"width": 1}}
-    return go.Scatter(name=name, x=x, y=y, error_y=_spread(points), **look)
+    x, y = list(points), [point.median for point in points.values()]
+    style = {"mode": "markers+lines", "marker": marker, "line": {"width": 1}}
+    return go.Scatter(name=name, x=x, y=y, error_y=_spread(points), **style)
 
 
 def _spread(figures: Mapping[Any, Measurement]) -> dict[str, Any]:
-    above = [one.high - one.median for one in figures.values()]
-    below = [one.median - one.low for one in figures.values()]
+    above = [figure.high - figure.median for figure in figures.values()]
+    below = [figure.median - figure.low for figure in figures.values()]
     return {"type": "data", "symmetric": False, "array": above, "arrayminus": below, "thickness": 1}
 
 
@@ -261,22 +271,22 @@ def draw(results: BenchmarkResults, folder: Path) -> list[Path]:
     """
     folder.mkdir(parents=True, exist_ok=True)
     drawn = {folder / name: plot(results) for name, plot in PLOTS.items()}
-    plots = {place: plot for place, plot in drawn.items() if plot is not None}
-    for place in plots:
+    plots = {path: plot for path, plot in drawn.items() if plot is not None}
+    for path in plots:
         for ending in (".svg", ".html"):
-            check_output(place.with_suffix(ending), "plot")
+            check_output(path.with_suffix(ending), "plot")
     try:
         with browsing() as browser:
             page = browser.new_page()
             page.add_script_tag(content=get_plotlyjs())
-            for place, plot in plots.items():
+            for path, plot in plots.items():
                 svg = page.evaluate(_DRAW, plot.to_json())
-                place.with_suffix(".svg").write_text(svg, encoding="utf-8")
-        return [place.with_suffix(".svg") for place in plots]
+                path.with_suffix(".svg").write_text(svg, encoding="utf-8")
+        return [path.with_suffix(".svg") for path in plots]
     except CannotMeasureError:
-        for place, plot in plots.items():
-            plot.write_html(place.with_suffix(".html"), div_id="ringscope-plot")
-        return [place.with_suffix(".html") for place in plots]
+        for path, plot in plots.items():
+            plot.write_html(path.with_suffix(".html"), div_id="ringscope-plot")
+        return [path.with_suffix(".html") for path in plots]
 
 
 def renew(document: Path, results: BenchmarkResults) -> None:

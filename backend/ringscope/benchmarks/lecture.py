@@ -90,12 +90,12 @@ def press_until(wall: Any, selector: str) -> None:
 
 
 def _hold(bench: Bench, pool: ThreadPoolExecutor, wall: Any, address: str) -> None:
-    number, seconds = bench.scale.phones, bench.scale.seconds
+    phone_count, seconds = bench.scale.phones, bench.scale.seconds
     lesson = json.loads(ask(f"{address}/api/lessons"))[0]["name"]
     wall.goto(f"{address}/learn/{lesson}#token={_TOKEN}")
     wall.get_by_role("button", name="Invite the class").click()
     url = wall.locator("[data-address]").get_attribute("href")
-    phones = [*pool.map(lambda n: SimulatedPhone(url, n), range(number))]
+    phones = [*pool.map(lambda n: SimulatedPhone(url, n), range(phone_count))]
     waiting: list[Future[None]] = []
 
     def attend(phone: SimulatedPhone) -> float | None:
@@ -110,7 +110,7 @@ def _hold(bench: Bench, pool: ThreadPoolExecutor, wall: Any, address: str) -> No
     votes = pool.map(attend, phones)
     press_until(wall, ".quiz")
     frames = [frame_rates(wall, seconds / 3)[0] for _ in range(3)]
-    waited = [one for one in votes if one is not None]
+    waited = [latency for latency in votes if latency is not None]
     wall.keyboard.press("PageDown")
     # The page plays the run before it reveals the answer.
     wall.wait_for_function("() => document.querySelector('.quiz .right')")
@@ -119,8 +119,10 @@ def _hold(bench: Bench, pool: ThreadPoolExecutor, wall: Any, address: str) -> No
         phone.result()
     revealed = 1000 * (bench.clock() - began)
     [result] = json.loads(ask(url.replace("/join/", "/api/lectures/")))["results"]
-    note = f"{number} phones answer within {seconds:g} s"
-    bench.add("lecture.lost", "answer", [number - sum(result["votes"])], f"not counted; {note}")
+    note = f"{phone_count} phones answer within {seconds:g} s"
+    bench.add(
+        "lecture.lost", "answer", [phone_count - sum(result["votes"])], f"not counted; {note}"
+    )
     bench.add("lecture.p95", "ms", [float(np.percentile(waited, 95))], "until an answer is counted")
     bench.add("lecture.wall", "frame/s", frames, "drawn by the presenting page while the bars rise")
     bench.add("lecture.reveal", "ms", [revealed], "until the last phone has the right answer")

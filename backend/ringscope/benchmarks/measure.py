@@ -198,7 +198,9 @@ class Bench:
         for theirs in sides[1:]:
             self.add(f"other.{name}", unit, theirs, "the other installation")
             above, below = (sides[0], theirs) if unit.endswith("/s") else (theirs, sides[0])
-            ratios = [one / other for one, other in zip(above, below, strict=True)]
+            ratios = [
+                numerator / denominator for numerator, denominator in zip(above, below, strict=True)
+            ]
             self.add(f"against.{name.removeprefix('wait.')}", "times", ratios, note)
 
     def miss(self, name: str, why: str) -> None:
@@ -229,8 +231,8 @@ def in_turns(sides: Sequence[Callable[[], float]], turns: int) -> list[list[floa
     """
     values: list[list[float]] = [[] for _ in sides]
     for turn in range(turns):
-        for side, found in [*zip(sides, values, strict=True)][:: -1 if turn % 2 else 1]:
-            found.append(side())
+        for side, samples in [*zip(sides, values, strict=True)][:: -1 if turn % 2 else 1]:
+            samples.append(side())
     return values
 
 

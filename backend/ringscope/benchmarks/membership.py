@@ -79,9 +79,9 @@ def membership(bench: Bench) -> None:
         else:
             why = f"needs {needed / 1e9:.1f} GB of memory; {free / 1e9:.1f} are free"
             bench.miss(f"membership.{peers}.default", why)
-    points = [one for one in settled if one is not None]
+    points = [point for point in settled if point is not None]
     # From 100 peers on, moving the table rows dominates the time.
-    _growth(bench, [one for one in points if one.peers >= 100])
+    _growth(bench, [point for point in points if point.peers >= 100])
     if points:
         _bound(bench, points[-1])
 
@@ -138,11 +138,11 @@ def bytes_per_tick(peers: int, fanout: int) -> int:
 
 @kernel
 def _triad(
-    target: NDArray[np.float64], one: NDArray[np.float64], other: NDArray[np.float64],
+    target: NDArray[np.float64], addend: NDArray[np.float64], other: NDArray[np.float64],
     factor: float, first: int, end: int,
 ) -> None:  # fmt: skip
-    for place in range(first, end):
-        target[place] = one[place] + factor * other[place]
+    for index in range(first, end):
+        target[index] = addend[index] + factor * other[index]
 
 
 def bandwidth(bench: Bench, size: int) -> list[float]:
@@ -151,13 +151,13 @@ def bandwidth(bench: Bench, size: int) -> list[float]:
     Each sample computes a = b + s * c (the STREAM triad) on arrays of `size` bytes.
     """
     cells, cores = size // 8, os.cpu_count() or 1
-    target, one, other = (np.full(cells, value, np.float64) for value in (0.0, 1.0, 2.0))
+    target, addend, other = (np.full(cells, value, np.float64) for value in (0.0, 1.0, 2.0))
     edges = [cells * part // cores for part in range(cores + 1)]
     with ThreadPoolExecutor(cores) as pool:
 
         def on_all_cores() -> None:
             parts = [
-                pool.submit(_triad, target, one, other, 3.0, *part) for part in pairwise(edges)
+                pool.submit(_triad, target, addend, other, 3.0, *part) for part in pairwise(edges)
             ]
             for part in parts:
                 part.result()

@@ -32,7 +32,7 @@ def mutants_of(source: str) -> Iterator[Mutant]:
     """Yield every mutant of the classes in `source` that derive from `Node`."""
     lines = [line.encode() for line in source.splitlines(keepends=True)]  # AST columns count bytes.
     for method in _methods(ast.parse(source)):
-        for kind, old, new in (edit for one in ast.walk(method) for edit in _edits(one, method)):
+        for kind, old, new in (edit for node in ast.walk(method) for edit in _edits(node, method)):
             first, last = old.lineno - 1, (old.end_lineno or old.lineno) - 1
             edited = lines[first][: old.col_offset], new.encode(), lines[last][old.end_col_offset :]
             text = [*lines[:first], *edited, b"\n" * (last - first), *lines[last + 1 :]]
@@ -41,9 +41,11 @@ def mutants_of(source: str) -> Iterator[Mutant]:
 
 def _methods(module: ast.Module) -> Iterator[ast.FunctionDef]:
     for cls in module.body:
-        if isinstance(cls, ast.ClassDef) and any("Node" in ast.unparse(one) for one in cls.bases):
-            methods = (one for one in cls.body if isinstance(one, ast.FunctionDef))
-            yield from (one for one in methods if not one.name.startswith(_SPARED))
+        if isinstance(cls, ast.ClassDef) and any("Node" in ast.unparse(base) for base in cls.bases):
+            methods = (
+                statement for statement in cls.body if isinstance(statement, ast.FunctionDef)
+            )
+            yield from (method for method in methods if not method.name.startswith(_SPARED))
 
 
 def _edits(
@@ -52,17 +54,17 @@ def _edits(
     """Yield each possible mutation of an AST node as (kind, node to replace, new source text)."""
     show, is_start = ast.unparse, method.name == "start"
     match node:
-        case ast.Compare(left=left, ops=[sign], comparators=[right]):
-            for other in _FLIPS.get(type(sign), ()):
-                yield "flipped comparison", node, f"({show(left)}) {other} ({show(right)})"
+        case ast.Compare(left=left, ops=[operator], comparators=[right]):
+            for replacement in _FLIPS.get(type(operator), ()):
+                yield "flipped comparison", node, f"({show(left)}) {replacement} ({show(right)})"
         case ast.BoolOp(op=connective, values=values):
             for dropped in values:
-                rest = ast.BoolOp(connective, [one for one in values if one is not dropped])
+                rest = ast.BoolOp(connective, [value for value in values if value is not dropped])
                 yield "dropped guard", node, f"({show(rest)})"
         case ast.If(test=test, body=body):
             yield "dropped guard", test, str(len(body) > 1 or not isinstance(body[0], ast.Return))
         case ast.BinOp(op=ast.Add() | ast.Sub() | ast.FloorDiv(), right=ast.Constant(value=int())):
-            yield from (("off by one", node, f"({show(node)} {sign} 1)") for sign in "+-")
+            yield from (("off by one", node, f"({show(node)} {operator} 1)") for operator in "+-")
         case ast.Assign() | ast.AugAssign() | ast.Expr() if not is_start:
             if show(node).startswith("self.") and not show(node).startswith("self.say"):
                 yield "dropped statement", node, "pass"

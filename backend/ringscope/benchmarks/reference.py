@@ -140,28 +140,28 @@ def rebuild(program: Path, inserts: Sequence[int], folder: Path) -> list[Referen
     compiler = shutil.which("c++") or shutil.which("g++") or shutil.which("clang++")
     if compiler is None:
         raise ReferenceFailedError("there is no C++ compiler to build the reference with")
-    home = program.parent
-    makefile = home / "Makefile"
+    source_folder = program.parent
+    makefile = source_folder / "Makefile"
     named = re.findall(r"(\w+)\.(?:o|cpp)\b", _text(makefile)) if makefile.is_file() else []
-    units = [name for name in dict.fromkeys(named) if (home / f"{name}.cpp").is_file()]
-    files = [home / f"{name}.cpp" for name in units]
-    files += [*home.glob("*.h"), *home.glob("*.hpp")]
+    units = [name for name in dict.fromkeys(named) if (source_folder / f"{name}.cpp").is_file()]
+    files = [source_folder / f"{name}.cpp" for name in units]
+    files += [*source_folder.glob("*.h"), *source_folder.glob("*.hpp")]
     if not units or not any(_CONSTANT.search(_text(path)) for path in files):
         raise ReferenceFailedError(
             "its sources with NUMBER_OF_INSERTS and their Makefile are not beside the reference"
         )
     built = []
     for number in inserts:
-        place = folder / f"inserts-{number}"
-        place.mkdir(parents=True)
+        build_folder = folder / f"inserts-{number}"
+        build_folder.mkdir(parents=True)
         for path in files:
             changed = _CONSTANT.sub(rf"\g<1>{number}", _text(path))
-            (place / path.name).write_text(changed, encoding="latin-1")
-        compile_one = [[compiler, "-c", "-O2", "-std=c++11", "-w", f"{unit}.cpp"] for unit in units]
+            (build_folder / path.name).write_text(changed, encoding="latin-1")
+        commands = [[compiler, "-c", "-O2", "-std=c++11", "-w", f"{unit}.cpp"] for unit in units]
         with ThreadPoolExecutor(os.cpu_count() or 1) as pool:
-            list(pool.map(partial(_call, place), compile_one))
-        _call(place, [compiler, "-o", "Application", *(f"{unit}.o" for unit in units)])
-        built.append(Reference(place / "Application", number))
+            list(pool.map(partial(_call, build_folder), commands))
+        _call(build_folder, [compiler, "-o", "Application", *(f"{unit}.o" for unit in units)])
+        built.append(Reference(build_folder / "Application", number))
     return built
 
 
@@ -173,8 +173,8 @@ def _call(folder: Path, command: Sequence[str]) -> None:
     except subprocess.TimeoutExpired:
         raise ReferenceFailedError("the reference took too long to compile") from None
     if done.returncode:
-        said = (done.stderr.strip() or "no reason given").splitlines()[0]
-        raise ReferenceFailedError(f"the reference could not be built: {said}")
+        reason = (done.stderr.strip() or "no reason given").splitlines()[0]
+        raise ReferenceFailedError(f"the reference could not be built: {reason}")
 
 
 def _text(path: Path) -> str:

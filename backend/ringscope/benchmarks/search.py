@@ -27,12 +27,12 @@ def search(bench: Bench) -> None:
     _searched(count, None)
     seconds = [_processor_time(partial(_searched, count, None)) for _ in range(repeats)]
     note = f"all properties judged; one process, {sent / count:,.0f} messages each"
-    bench.add("search", "schedule/s", [count / one for one in seconds], note)
-    bench.add("search.messages", "message/s", [sent / one for one in seconds])
+    bench.add("search", "schedule/s", [count / duration for duration in seconds], note)
+    bench.add("search.messages", "message/s", [sent / duration for duration in seconds])
     with ProcessPool(cores) as pool:
         _searched(20 * cores, pool)  # Make sure that all workers have started.
         seconds = bench.times(partial(_searched, 4 * count, pool), repeats)
-    rates = [4 * count / one for one in seconds]
+    rates = [4 * count / duration for duration in seconds]
     bench.add("search.cores", "schedule/s", rates, f"the same in {cores} processes")
 
 

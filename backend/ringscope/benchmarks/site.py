@@ -53,11 +53,11 @@ def static_host(site: Path) -> Iterator[tuple[str, list[str]]]:
 
     Yields the site's URL, and a list to which each requested path is appended.
     """
-    asked: list[str] = []
+    requested: list[str] = []
 
     class Handler(SimpleHTTPRequestHandler):
         def log_message(self, *_: object) -> None:
-            asked.append(self.path)
+            requested.append(self.path)
 
     class Host(ThreadingHTTPServer):
         def handle_error(self, *_: object) -> None:
@@ -66,7 +66,7 @@ def static_host(site: Path) -> Iterator[tuple[str, list[str]]]:
     with Host(("127.0.0.1", 0), partial(Handler, directory=site.parent)) as host:
         threading.Thread(target=host.serve_forever).start()
         try:
-            yield f"http://127.0.0.1:{host.server_port}/{site.name}/", asked
+            yield f"http://127.0.0.1:{host.server_port}/{site.name}/", requested
         finally:
             host.shutdown()
 
@@ -103,10 +103,10 @@ def differences(
     that differ, and "run id" if the run ids differ.
     """
 
-    def answers(ask_one: Callable[..., str]) -> dict[str, str]:
+    def answers(send: Callable[..., str]) -> dict[str, str]:
         body = {"text": text, "tick": parse_scenario(text, "compared").ticks, "paused": True}
-        run = json.loads(ask_one("/api/runs", body))
-        found = {topic: ask_one(f"/api/runs/{run['id']}/{topic}") for topic in topics}
+        run = json.loads(send("/api/runs", body))
+        found = {topic: send(f"/api/runs/{run['id']}/{topic}") for topic in topics}
         without_id = {topic: answer.replace(run["id"], "") for topic, answer in found.items()}
         return {"run id": run["run_id"], **without_id}
 
@@ -114,9 +114,9 @@ def differences(
         method = "POST" if body else "GET"
         return server.test_client().open(path, method=method, json=body, buffered=True).text
 
-    here = answers(partial(ask_engine, page))
-    there = answers(ask_server)
-    return [topic for topic in here if here[topic] != there[topic]]
+    in_browser = answers(partial(ask_engine, page))
+    on_server = answers(ask_server)
+    return [topic for topic in in_browser if in_browser[topic] != on_server[topic]]
 
 
 def _compare(page: Any, address: str, count: int) -> None:
@@ -135,16 +135,16 @@ def _compare(page: Any, address: str, count: int) -> None:
 def _measure(page: Any, address: str, megabits: float) -> None:
     network = page.context.new_cdp_session(page)
     network.send("Network.enable")
-    line = {"latency": 30, "downloadThroughput": megabits * 125_000, "uploadThroughput": -1}
-    network.send("Network.emulateNetworkConditions", {"offline": False, **line})
+    conditions = {"latency": 30, "downloadThroughput": megabits * 125_000, "uploadThroughput": -1}
+    network.send("Network.emulateNetworkConditions", {"offline": False, **conditions})
     loaded = "performance.getEntries().reduce((sum, one) => sum + (one.transferSize ?? 0), 0) / 1e6"
     for visit in (f"first visit, {megabits:g} Mbit/s", "second visit"):
         began = time.monotonic()
         page.goto(f"{address}?at=runs/demo-two-crashes&story=1", wait_until="commit")
-        for what, selector in (("story", ".story [data-peer]"), ("engine", READY)):
+        for part, selector in (("story", ".story [data-peer]"), ("engine", READY)):
             page.wait_for_function("selector => document.querySelector(selector)", arg=selector)
             seconds = time.monotonic() - began
-            click.echo(f"{visit}: {what} after {seconds:.1f} s, {page.evaluate(loaded):.2f} MB")
+            click.echo(f"{visit}: {part} after {seconds:.1f} s, {page.evaluate(loaded):.2f} MB")
         page.evaluate("navigator.serviceWorker.ready")
     for peers, ticks in ((10, 700), (100, 700)):
         text = f"MAX_NNB: {peers}\nTICKS: {ticks}\nCRUD_TEST: READ\n"

@@ -81,9 +81,9 @@ def run_suite(
             bench.miss(", ".join(left_out), LEFT_OUT)
         if reference is None and chosen & {"scenario", "store", "campaign"}:
             bench.miss("ratios", NO_REFERENCE)
-        for name, (measure, about) in BENCHMARKS.items():
+        for name, (measure, description) in BENCHMARKS.items():
             if name in chosen:
-                announce(about)
+                announce(description)
                 try:
                     measure(bench)
                 except (
@@ -92,14 +92,12 @@ def run_suite(
                     waits.WaitFailedError,
                 ) as failure:
                     bench.miss(name, str(failure))
-                except (
-                    Exception
-                ) as failure:  # such as a crashed browser: the other benchmarks continue
+                except Exception as failure:  # For example, the browser has crashed.
                     bench.miss(name, f"{type(failure).__name__}: {failure}".splitlines()[0])
     ratios = {
-        one.name.removeprefix("ratio."): one.median
-        for one in bench.figures
-        if one.name.startswith("ratio.")
+        figure.name.removeprefix("ratio."): figure.median
+        for figure in bench.figures
+        if figure.name.startswith("ratio.")
     }
     return BenchmarkResults(
         ratios,

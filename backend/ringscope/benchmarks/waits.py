@@ -84,20 +84,20 @@ class Installation(NamedTuple):
 
     def seconds(self, wait: Wait) -> float:
         """Run a command and return its CPU time in seconds. Raises `WaitFailedError` on failure."""
-        words = [self.python, "-c", wait.program] if wait.program else self.command
+        command = [self.python, "-c", wait.program] if wait.program else self.command
         before = _time_of_children()
         try:
             done = subprocess.run(
-                [*words, *wait.arguments.split()], cwd=self.folder, env=_environment(), text=True,
+                [*command, *wait.arguments.split()], cwd=self.folder, env=_environment(), text=True,
                 stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
                 errors="replace",
             )  # fmt: skip
         except OSError as error:
-            raise WaitFailedError(f"{words[0]} cannot be started: {error.strerror}") from None
+            raise WaitFailedError(f"{command[0]} cannot be started: {error.strerror}") from None
         # An uncaught exception also exits with 1, so the exit code alone is not enough.
         if done.returncode != wait.exit_code or "Traceback (most recent" in done.stderr:
-            said = (done.stderr.strip() or "it gave no reason").splitlines()[-1]
-            raise WaitFailedError(f"{self.name} ended with exit code {done.returncode}: {said}")
+            reason = (done.stderr.strip() or "it gave no reason").splitlines()[-1]
+            raise WaitFailedError(f"{self.name} ended with exit code {done.returncode}: {reason}")
         return _time_of_children() - before
 
 
@@ -155,19 +155,23 @@ def _versus(bench: Bench, ours: Installation, reference: Reference, peers: int) 
     except (ReferenceFailedError, WaitFailedError) as failure:
         bench.miss(f"ratio.command.{peers}", str(failure))
         return
-    bench.add(f"command.{peers}", "s", [our for our, _ in pairs], "ringscope run, whole process")
-    ratios = [its / our for our, its in pairs]
+    bench.add(
+        f"command.{peers}", "s", [our_time for our_time, _ in pairs], "ringscope run, whole process"
+    )
+    ratios = [reference_time / our_time for our_time, reference_time in pairs]
     bench.add(f"ratio.command.{peers}", "times", ratios, "both as whole processes")
 
 
 def busy() -> str:
     """Return a scenario with 1,000 operations on 100 keys, and three crashes."""
-    draw = random.Random(1)
+    rng = random.Random(1)
     lines = [(30 + key // 5, f"CREATE k{key} v0") for key in range(100)]
     for number in range(1, 901):
-        key = draw.randrange(100)
-        action = f"READ k{key}" if draw.random() < 0.5 else f"UPDATE k{key} v{number}"
-        lines.append((draw.randrange(55, 385), action))
+        key = rng.randrange(100)
+        action = f"READ k{key}" if rng.random() < 0.5 else f"UPDATE k{key} v{number}"
+        lines.append((rng.randrange(55, 385), action))
     lines += [(133, "FAIL 3"), (133, "FAIL 4"), (200, "RESTART 3"), (266, "FAIL 7")]
     lines.sort(key=lambda line: line[0])
-    return "MAX_NNB: 10\nTICKS: 400\n" + "".join(f"AT {tick} {what}\n" for tick, what in lines)
+    return "MAX_NNB: 10\nTICKS: 400\n" + "".join(
+        f"AT {tick} {action_text}\n" for tick, action_text in lines
+    )

@@ -50,8 +50,8 @@ def create(peers: int, extra: str = "FANOUT: 1\n") -> Scenario:
 
 def _ours(bench: Bench, scenario: Scenario, folder: str) -> Callable[[], float]:
     """Return a function that runs `scenario` with the next seed and returns the seconds taken."""
-    place, seeds = bench.folder(folder), count(SEED)
-    return lambda: bench.time(partial(write_run, scenario, next(seeds), place, recorded=False))
+    log_folder, seeds = bench.folder(folder), count(SEED)
+    return lambda: bench.time(partial(write_run, scenario, next(seeds), log_folder, recorded=False))
 
 
 def _reference_timer(bench: Bench, reference: Reference, peers: int) -> Callable[[], float]:
@@ -93,11 +93,15 @@ def _versus(bench: Bench, peers: int) -> None:
                 pairs = [(ours(), theirs()) for _ in range(turns)]
             except ReferenceFailedError as failure:
                 bench.miss(f"ratio.{name}", str(failure))
-        seconds = [our for our, _ in pairs] or [ours() for _ in range(turns)]
+        seconds = [our_time for our_time, _ in pairs] or [ours() for _ in range(turns)]
     bench.add(name, "s", seconds, "fan-out 1, logs written")
     if pairs:
-        bench.add(f"reference.{name}", "s", [its for _, its in pairs], "whole process")
-        bench.add(f"ratio.{name}", "times", [its / our for our, its in pairs])
+        bench.add(
+            f"reference.{name}", "s", [their_time for _, their_time in pairs], "whole process"
+        )
+        bench.add(
+            f"ratio.{name}", "times", [their_time / our_time for our_time, their_time in pairs]
+        )
 
 
 def store(bench: Bench) -> None:
@@ -121,7 +125,7 @@ def store(bench: Bench) -> None:
         ours = [
             _ours(bench, create(peers, f"FANOUT: 1\nKEYS: {n}\n"), f"store-{n}") for n in numbers
         ]
-        theirs = [_reference_timer(bench, one, peers) for one in (few, large)]
+        theirs = [_reference_timer(bench, build, peers) for build in (few, large)]
         for warm_up in (*ours, *theirs):
             warm_up()
         done = large.created(_log_of(bench, large, peers))
@@ -130,16 +134,20 @@ def store(bench: Bench) -> None:
     except ReferenceFailedError as failure:
         bench.miss(f"ratio.{name}", str(failure))
         return
-    more, theirs_more = many - INSERTS, max(1, done - INSERTS)
-    rates = [(more / our, theirs_more / its) for our, its in turns if our > 0 and its > 0]
+    extra_creates, their_extra = many - INSERTS, max(1, done - INSERTS)
+    rates = [
+        (extra_creates / our, their_extra / their) for our, their in turns if our > 0 and their > 0
+    ]
     if not rates:
         why = f"the machine was too noisy: {many} creates took no longer than {INSERTS}"
         bench.miss(f"ratio.{name}", why)
         return
     lost = f"{many - done} of {many} were lost" if done < many else f"all {many} succeeded"
     bench.add(f"{name}.rate", "op/s", [our for our, _ in rates], "creates, logged")
-    bench.add(f"reference.{name}.rate", "op/s", [its for _, its in rates], lost)
-    bench.add(f"ratio.{name}", "times", [our / its for our, its in rates], f"the reference: {lost}")
+    bench.add(f"reference.{name}.rate", "op/s", [their for _, their in rates], lost)
+    bench.add(
+        f"ratio.{name}", "times", [our / their for our, their in rates], f"the reference: {lost}"
+    )
 
 
 def _more(few_and_many: Sequence[Callable[[], float]]) -> float:
@@ -170,12 +178,12 @@ def campaign(bench: Bench) -> None:
 def _processes(bench: Bench, reference: Reference, runs: int, lanes: int) -> float:
     """Return the seconds needed for `runs` runs of the C++ program, `lanes` at a time."""
 
-    def some(lane: int) -> None:
+    def run_lane(lane: int) -> None:
         for _ in range(lane, runs, lanes):
             reference.run(10, bench.scratch / f"campaign-{lane}", bench.clock)
 
     with ThreadPoolExecutor(lanes) as pool:
-        return bench.time(lambda: list(pool.map(some, range(lanes))))
+        return bench.time(lambda: list(pool.map(run_lane, range(lanes))))
 
 
 def _command(*arguments: str) -> None:
@@ -257,11 +265,11 @@ def _operate(bench: Bench, scenario: Scenario) -> tuple[int, float]:
 def operations_of(number: int) -> Scenario:
     """Return a scenario with `number` operations: keys are created, later read, then updated."""
     timeline = []
-    for place in range(number):
-        key, kind = divmod(place, len(KINDS))
-        tick = BEGIN + place // PER_TICK + kind * LATER
-        timeline.append(KINDS[kind](tick, f"key{key}", f"value{place}"))
-    timeline.sort(key=lambda one: one.tick)
+    for index in range(number):
+        key, kind = divmod(index, len(KINDS))
+        tick = BEGIN + index // PER_TICK + kind * LATER
+        timeline.append(KINDS[kind](tick, f"key{key}", f"value{index}"))
+    timeline.sort(key=lambda action: action.tick)
     text = f"MAX_NNB: 10\nTICKS: {timeline[-1].tick + 30}\n"  # Let the last operation finish.
     return parse_scenario(text + "".join(f"{action}\n" for action in timeline), "store")
 
@@ -275,10 +283,10 @@ def course(bench: Bench, name: str) -> list[Scenario]:
     If one is not installed, report the measurement `name` as missing and return an empty list.
     """
     files = shipped()
-    if absent := [one for one in COURSE_SCENARIOS if one not in files]:
+    if absent := [stem for stem in COURSE_SCENARIOS if stem not in files]:
         bench.miss(name, f"{absent[0]}.conf of the course is not installed")
         return []
-    return [load_scenario(files[one]) for one in COURSE_SCENARIOS]
+    return [load_scenario(files[stem]) for stem in COURSE_SCENARIOS]
 
 
 def grading(bench: Bench) -> None:
@@ -300,9 +308,9 @@ def logs(bench: Bench) -> None:
     """Measure the time to read a submission's seven logs and grade them by the official rubric."""
     if not (scenarios := course(bench, "grade.logs")):
         return
-    paths = [bench.folder(f"logs/{one.name}") / "dbg.log" for one in scenarios]
-    for one, path in zip(scenarios, paths, strict=True):
-        write_run(one, SEED, path.parent, recorded=False)
+    paths = [bench.folder(f"logs/{scenario.name}") / "dbg.log" for scenario in scenarios]
+    for scenario, path in zip(scenarios, paths, strict=True):
+        write_run(scenario, SEED, path.parent, recorded=False)
 
     def grade() -> None:
         texts = (path.read_text(encoding="utf-8") for path in paths)
@@ -312,7 +320,7 @@ def logs(bench: Bench) -> None:
     seconds = bench.times(grade, bench.scale.repeats)
     size = sum(path.stat().st_size for path in paths)
     note = f"seven logs, {size / 1e3:.0f} KB, read from disk and graded"
-    bench.add("grade.logs", "ms", [1000 * one for one in seconds], note)
+    bench.add("grade.logs", "ms", [1000 * duration for duration in seconds], note)
 
 
 # --- Where the time of a run goes -----------------------------------------------------------------
@@ -341,18 +349,18 @@ def stages(bench: Bench) -> None:
             profile.runcall(run)
         seconds: Counter[str] = Counter()
         functions = pstats.Stats(profile).stats  # type: ignore[attr-defined]
-        for (file, _, _), (_, _, own, _, callers) in functions.items():
+        for (file, _, _), (_, _, self_time, _, callers) in functions.items():
             if file == "~" and callers:
                 for (caller, _, _), (_, _, spent, _) in callers.items():
                     seconds[_module_of(caller)] += spent
             else:
-                seconds[_module_of(file)] += own
-        whole = seconds.total()
-        small = sum(spent for spent in seconds.values() if spent < whole / 50)
+                seconds[_module_of(file)] += self_time
+        total = seconds.total()
+        small = sum(spent for spent in seconds.values() if spent < total / 50)
         for module, spent in seconds.most_common():
-            if spent >= whole / 50:
-                bench.add(f"stage.{peers}.{module}", "%", [100 * spent / whole])
-        bench.add(f"stage.{peers}.others", "%", [100 * small / whole])
+            if spent >= total / 50:
+                bench.add(f"stage.{peers}.{module}", "%", [100 * spent / total])
+        bench.add(f"stage.{peers}.others", "%", [100 * small / total])
 
 
 def _module_of(file: str) -> str:

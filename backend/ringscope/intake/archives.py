@@ -148,24 +148,28 @@ def list_members(file: UserFile, allowance: Allowance) -> tuple[list[ArchiveMemb
         IntakeError: If the archive is unreadable, encrypted or unsafe. It is unsafe if it exceeds
             `allowance`, or has a link, a duplicate name, or a path that leads outside.
     """
-    found = format_of(head_of(file)) or "a zip"
-    if found in _NOT_OPENED:
-        raise IntakeError(f"it is {found} archive, which is not opened; unpack it, or make a zip")
+    format_name = format_of(head_of(file)) or "a zip"
+    if format_name in _NOT_OPENED:
+        raise IntakeError(
+            f"it is {format_name} archive, which is not opened; unpack it, or make a zip"
+        )
     modified = file.path.stat().st_mtime_ns if isinstance(file, DiskFile) else 0
     archive = _Archive(file, (modified, file.size), allowance.limits)
-    with _damage_as(f"it is not {found} that can be read"):
+    with _damage_as(f"it is not {format_name} that can be read"):
         entries = _as_zip(archive).filelist
         allowance.take(len(entries), sum(entry.file_size for entry in entries))
         names, encoding = _names(entries)
     members = []
-    for place, (entry, name) in enumerate(zip(entries, names, strict=True)):
+    for index, (entry, name) in enumerate(zip(entries, names, strict=True)):
         if escapes_folder(name):
             raise IntakeError(f"its member {_quote(name)} leads out of it")
         path, is_folder = clean_path(name), name.endswith(("/", "\\"))
         if not is_hidden(path) and (path or (len(entries) == 1 and not is_folder)):
             _check(entry, name)
-            runs = bool(entry.external_attr >> 16 & stat.S_IXUSR)
-            members.append(ArchiveMember(archive, place, path, entry.file_size, is_folder, runs))
+            is_executable = bool(entry.external_attr >> 16 & stat.S_IXUSR)
+            members.append(
+                ArchiveMember(archive, index, path, entry.file_size, is_folder, is_executable)
+            )
     for name, times in Counter(member.path for member in members).items():
         if times > 1:
             raise IntakeError(f"it has {times} members called {_quote(name)}")
@@ -216,14 +220,14 @@ def _stated_name(entry: zipfile.ZipInfo) -> str | None:
 
 
 def _check(entry: zipfile.ZipInfo, name: str) -> None:
-    for is_wrong, what in (
+    for is_wrong, reason in (
         (len(name) > MAX_PATH, f"has a name of more than {MAX_PATH:,} characters"),
         (stat.S_ISLNK(entry.external_attr >> 16), "is a link"),
         (entry.flag_bits & _ENCRYPTED, "is encrypted"),
         (entry.compress_type not in _METHODS, "is packed in a way that is not supported"),
     ):
         if is_wrong:
-            raise IntakeError(f"its member {_quote(name)} {what}")
+            raise IntakeError(f"its member {_quote(name)} {reason}")
 
 
 def _quote(name: str) -> str:
@@ -306,8 +310,8 @@ class _TarStream(BufferedReader):
 
 @lru_cache(maxsize=8)  # Opening the archive of a large class is slow.
 def _as_zip(archive: _Archive) -> zipfile.ZipFile:
-    found = format_of(head_of(archive.file))
-    is_zip = found not in ("a tar", *_COMPRESSIONS)
+    format_name = format_of(head_of(archive.file))
+    is_zip = format_name not in ("a tar", *_COMPRESSIONS)
     with ExitStack() as files:
         if is_zip and isinstance(archive.file, DiskFile):
             archive.file.open().close()  # This raises for a device, or a link that leads outside.
@@ -318,7 +322,7 @@ def _as_zip(archive: _Archive) -> zipfile.ZipFile:
                 if is_zip:
                     shutil.copyfileobj(stream, seekable)
                 else:
-                    _repack(stream, _COMPRESSIONS.get(str(found)), seekable, archive)
+                    _repack(stream, _COMPRESSIONS.get(str(format_name)), seekable, archive)
         opened = zipfile.ZipFile(seekable)
         weakref.finalize(opened, files.pop_all().close)
     return opened

@@ -51,7 +51,7 @@ class NotedText(NamedTuple):
 
     def sentences(self, name: str) -> list[str]:
         """Return the notes, each prefixed with the file's `name` unless it already has it."""
-        return [one if one.startswith(f"{name}: ") else f"{name} {one}" for one in self.notes]
+        return [note if note.startswith(f"{name}: ") else f"{name} {note}" for note in self.notes]
 
 
 def read_file(path: Path, limit: int) -> NotedText:
@@ -155,9 +155,9 @@ def encoding_of_names(names: Sequence[bytes]) -> str:
     for encoding, letters in _CODE_PAGES.items():
         with suppress(UnicodeDecodeError):
             text = joined.decode(encoding)
-            foreign = re.findall(r"[^\0-\x7f]+", text)
+            non_ascii = re.findall(r"[^\0-\x7f]+", text)
             words = re.findall(r"[^\W\d_]+", text)
-            if all(re.fullmatch(letters, run) for run in foreign) and all(map(_is_word, words)):
+            if all(re.fullmatch(letters, run) for run in non_ascii) and all(map(_is_word, words)):
                 return encoding
     return "CP437"
 

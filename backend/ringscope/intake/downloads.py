@@ -138,13 +138,13 @@ def _brightspace(_: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry
     If one of a student's dates cannot be parsed, the attempts cannot be ordered. Then all of them
     are kept, so that the best one counts.
     """
-    fitting = {path: found for path in paths if (found := _BRIGHTSPACE.fullmatch(basename(path)))}
-    unordered = {found["user"] for found in fitting.values() if not _sortable_time(found)}
-    for path, found in fitting.items():
-        name, own = found["name"].lstrip(". "), _own(found["own"] or found["time"], path)
+    matches = {path: found for path in paths if (found := _BRIGHTSPACE.fullmatch(basename(path)))}
+    unordered = {found["user"] for found in matches.values() if not _sortable_time(found)}
+    for path, found in matches.items():
+        name, file_name = found["name"].lstrip(". "), _own(found["own"] or found["time"], path)
         attempt = "" if found["user"] in unordered else _sortable_time(found)
         student = Student(name, found["user"], "Brightspace", task=found["task"])
-        yield path, Entry(student, name or found["user"], own, attempt)
+        yield path, Entry(student, name or found["user"], file_name, attempt)
 
 
 def _sortable_time(found: re.Match[str]) -> str:
@@ -162,8 +162,8 @@ def _sortable_time(found: re.Match[str]) -> str:
 def _moodle(tree: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry]]:
     for path in paths:
         if found := _MOODLE.fullmatch(basename(path)):
-            own = "" if path in tree.folders and not found[5] else _own(found[5], path)
-            yield path, Entry(Student(found[2], found[3] or "", "Moodle"), found[1], own)
+            file_name = "" if path in tree.folders and not found[5] else _own(found[5], path)
+            yield path, Entry(Student(found[2], found[3] or "", "Moodle"), found[1], file_name)
 
 
 def _canvas(
@@ -181,7 +181,7 @@ def _canvas(
         users[found["file"]].add(found["user"])
     # A real class has different user names. If all are the same, the numbers may not be ids, as in
     # `cs_425_1_ann` and `cs_425_2_bob`.
-    is_class = len({name for own in names.values() for name in own}) > 1
+    is_class = len({name for spellings in names.values() for name in spellings}) > 1
     is_student = len(names) == 1 and len(tree.folders.intersection(named)) < 2
     for path, found in named.items():
         name, user, file = _canvas_user(found), found["user"], found["file"]
@@ -194,9 +194,9 @@ def _canvas(
             and (not file or len(users[file]) == 1)
             and not (_MAY_BE_DATE.fullmatch(f"{user}_{file}") or _PICTURE.search(path))
         )
-        own = _CANVAS_COPY.sub("", _own(found["own"] or found["page"], path))
+        file_name = _CANVAS_COPY.sub("", _own(found["own"] or found["page"], path))
         student = Student(name, user, "Canvas", bool(found["late"]))
-        yield path, Entry(student, name, own, is_sure=is_sure)
+        yield path, Entry(student, name, file_name, is_sure=is_sure)
 
 
 def _canvas_names(paths: Sequence[str], any_case: bool) -> dict[str, re.Match[str]]:
@@ -209,14 +209,18 @@ def _canvas_names(paths: Sequence[str], any_case: bool) -> dict[str, re.Match[st
         path: found for path in paths if (found := _canvas_readings(basename(path), any_case))
     }
     # The files of one assignment were uploaded at similar times, so their ids have similar lengths.
-    clear = [len(own[0]["file"]) for own in readings.values() if len(own) == 1 and own[0]["file"]]
-    usual = median_low(clear) if clear else None
+    id_lengths = [
+        len(parses[0]["file"])
+        for parses in readings.values()
+        if len(parses) == 1 and parses[0]["file"]
+    ]
+    usual_length = median_low(id_lengths) if id_lengths else None
 
     def oddness(found: re.Match[str]) -> tuple[int, bool]:
-        distance = abs(len(found["file"]) - usual) if usual and found["file"] else 0
+        distance = abs(len(found["file"]) - usual_length) if usual_length and found["file"] else 0
         return distance, len(found["user"]) < 3
 
-    return {path: min(own, key=oddness) for path, own in readings.items()}
+    return {path: min(parses, key=oddness) for path, parses in readings.items()}
 
 
 def _canvas_readings(name: str, any_case: bool) -> list[re.Match[str]]:
@@ -247,12 +251,16 @@ def _gradescope(tree: FileTree, index: str) -> Iterator[tuple[str, Entry]]:
     text = head_of(tree.files[index], _GRADESCOPE_BYTES).decode(errors="replace").replace("\r", "")
     for folder, lines in _SUBMITTERS.findall(text):
         members = tuple(
-            Member(_field("name", one), _field("sid", one) or _field("email", one), "Gradescope")
-            for one in re.split(r"(?m)^  - ", lines)[1:]
+            Member(
+                _field("name", submitter),
+                _field("sid", submitter) or _field("email", submitter),
+                "Gradescope",
+            )
+            for submitter in re.split(r"(?m)^  - ", lines)[1:]
         )
-        name = ", ".join(one.name for one in members) or folder
-        known_as = ", ".join(filter(None, (one.id for one in members)))
-        student = Student(name, known_as, "Gradescope", members=members * (len(members) > 1))
+        name = ", ".join(member.name for member in members) or folder
+        ids = ", ".join(filter(None, (member.id for member in members)))
+        student = Student(name, ids, "Gradescope", members=members * (len(members) > 1))
         yield index.removesuffix(_GRADESCOPE) + folder, Entry(student, folder, "")
 
 

@@ -51,13 +51,13 @@ def restore_log(text: str) -> NotedText:
     """
     if _is_plain(text):
         return NotedText(text)
-    log, taken = text.replace("\r\n", "\n"), []
-    for what, take_off in _STEPS:
-        if (within := take_off(log)) != log:
-            log = within
-            taken.append(what)
-    if _WRAPS in taken or (taken and _intact(log) > _intact(text)):
-        return NotedText(log, (taken_off(taken),))
+    log, removed = text.replace("\r\n", "\n"), []
+    for description, clean in _STEPS:
+        if (cleaned := clean(log)) != log:
+            log = cleaned
+            removed.append(description)
+    if _WRAPS in removed or (removed and _intact(log) > _intact(text)):
+        return NotedText(log, (taken_off(removed),))
     if _FRAMEWORK_WORDS.search(text) and not _INTACT.search(text):
         note = "has no record as the course's program writes it; if it is a copy, bring the dbg.log"
         return NotedText(text, (note,))
@@ -119,9 +119,9 @@ def _without_margin(log: str) -> str:
         return log
     parts = re.findall(r"\d+|\S", margins[len(margins) // 2])
     shape = "".join(r"\s*+" + (r"\d++" if part.isdigit() else re.escape(part)) for part in parts)
-    alike = re.compile(rf"^{shape}\s?" if shape else "^")
+    similar_margin = re.compile(rf"^{shape}\s?" if shape else "^")
     return "\n".join(
-        alike.sub("", line, 1) if start is None else " " + line[start:]
+        similar_margin.sub("", line, 1) if start is None else " " + line[start:]
         for line, start in zip(lines, starts, strict=True)
     )
 
@@ -151,10 +151,10 @@ def _without_wraps(log: str) -> str:
     """
     lines = log.split("\n")
     are_records = [bool(_head(line)) for line in lines]
-    places = [place for place, is_record in enumerate(are_records) if is_record]
-    if not places:
+    record_indexes = [index for index, is_record in enumerate(are_records) if is_record]
+    if not record_indexes:
         return log
-    width = max(map(len, lines[places[0] : places[-1] + 1]))
+    width = max(map(len, lines[record_indexes[0] : record_indexes[-1] + 1]))
     groups: list[list[str]] = []
     for line, is_record in zip(lines, are_records, strict=True):
         word = "" if is_record else line.strip().partition(" ")[0]
@@ -172,15 +172,15 @@ def _without_wraps(log: str) -> str:
     def at_mark(group: list[str]) -> str:
         return "".join(part.removesuffix("\\") for part in group)
 
-    broken = [group for group in groups if len(group) > 1]
-    mended = {
-        join: sum(bool(_WHOLE.search(join(group))) for group in broken)
+    wrapped = [group for group in groups if len(group) > 1]
+    complete_counts = {
+        join: sum(bool(_WHOLE.search(join(group))) for group in wrapped)
         for join in (at_edge, between_words, at_mark)
     }
-    join = max(mended, key=mended.__getitem__)
+    join = max(complete_counts, key=complete_counts.__getitem__)
     # If only the last record seems to be wrapped, the next line may be unrelated, such as a
     # greeting.
-    if mended[join] <= (not broken or broken[0][0] is lines[places[-1]]):
+    if complete_counts[join] <= (not wrapped or wrapped[0][0] is lines[record_indexes[-1]]):
         return log
     return "\n".join(
         join(group)

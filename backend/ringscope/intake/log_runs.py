@@ -66,8 +66,8 @@ def runs_in(file: UserFile) -> list[UserFile]:
     runs: list[UserFile] = []
     line = 1
     for number, (start, end) in enumerate(pairwise([*starts, len(text)]), 1):
-        which = f"is run {number} of {len(starts)} in its file, counted from line {line}"
-        runs.append(RestoredLog(file, start, end, (*notes, which)))
+        note = f"is run {number} of {len(starts)} in its file, counted from line {line}"
+        runs.append(RestoredLog(file, start, end, (*notes, note)))
         line += text.count("\n", start, end)
     return runs
 

@@ -67,7 +67,9 @@ class Owners:
         self._tree, self._work, self._fits = tree, work, can_be_one_students
         self._origin, self._roster = origin, roster
         self._label = without_ending(origin.resolve().name)
-        self._above_students = {up for path in tree.students for up in upwards(parent_of(path))}
+        self._above_students = {
+            ancestor for path in tree.students for ancestor in upwards(parent_of(path))
+        }
         self._work_in: dict[str, list[str]] = defaultdict(list)
         for path in sorted(work):
             for folder in upwards(path):
@@ -80,7 +82,7 @@ class Owners:
         """Return the student who owns each folder, by path. Files outside these have no owner."""
         names = {folder: name for folder, name in self._search("") if self._is_work(folder)}
         if len(names) == 1:  # If the folder has a generic name such as `src`, try its parents.
-            above = (without_ending(basename(up)) for up in upwards(*names))
+            above = (without_ending(basename(ancestor)) for ancestor in upwards(*names))
             named = (name for name in above if own_part(name) or self._roster.called(name))
             names = dict.fromkeys(names, next(named, ""))
         # A Python node that is given as a single file lacks the other files in its folder, so it
@@ -109,7 +111,16 @@ class Owners:
                 *above, last = map(without_ending, folder[len(top) :].lstrip("/").split("/"))
                 yield (
                     folder,
-                    "/".join([*(up for up in above if not _ASSIGNMENT.fullmatch(up)), last]),
+                    "/".join(
+                        [
+                            *(
+                                ancestor
+                                for ancestor in above
+                                if not _ASSIGNMENT.fullmatch(ancestor)
+                            ),
+                            last,
+                        ]
+                    ),
                 )
 
     def _students_below(self, folder: str) -> Iterator[str]:
@@ -126,30 +137,31 @@ class Owners:
             return True
         if self._find_others(folder):
             return False
-        holding = [child for child in self._children[folder] if self._work_in[child]]
-        inside, is_part = holding or self._children[folder], is_section(self._name(folder))
-        names = {own_part(basename(child), with_dates=is_top or is_part) for child in inside} - {""}
-        if names and is_part and not (is_top and holding):
+        with_work = [child for child in self._children[folder] if self._work_in[child]]
+        inside, sectioned = with_work or self._children[folder], is_section(self._name(folder))
+        with_dates = is_top or sectioned
+        names = {own_part(basename(child), with_dates=with_dates) for child in inside} - {""}
+        if names and sectioned and not (is_top and with_work):
             return False
         if self._fits(self._work_in[folder]):
             return True
-        return len(names) < 2 and all(map(self._is_student, holding))
+        return len(names) < 2 and all(map(self._is_student, with_work))
 
     def _is_alone(self, top: str) -> bool:
         """Return whether the subfolders of `top` belong to one student, and not to several."""
-        holding = [child for child in self._children[top] if self._work_in[child]]
-        names = {own_part(basename(child)) for child in holding} - {""}
-        if len(holding) == 1 and holding == self._work_in[top]:
-            others = [child for child in self._children[top] if child not in holding]
-            beside = {own_part(basename(child)) for child in others} - names - {""}
-            others += (path for path in self._tree.files if holding[0] not in upwards(path))
+        with_work = [child for child in self._children[top] if self._work_in[child]]
+        names = {own_part(basename(child)) for child in with_work} - {""}
+        if len(with_work) == 1 and with_work == self._work_in[top]:
+            others = [child for child in self._children[top] if child not in with_work]
+            other_names = {own_part(basename(child)) for child in others} - names - {""}
+            others += (path for path in self._tree.files if with_work[0] not in upwards(path))
             is_submitted = (
                 _SOLUTION.search(path) or ARCHIVE_ENDING.search(path) for path in others
             )
-            return not (names and beside) and not any(is_submitted)
-        parts = [name for child in holding if _PART.match(name := basename(child))]
+            return not (names and other_names) and not any(is_submitted)
+        parts = [name for child in with_work if _PART.match(name := basename(child))]
         is_numbered = not any(map(_ASSIGNMENT.match, parts))
-        return not names or (len(parts) == len(holding) and (len(names) < 2 or is_numbered))
+        return not names or (len(parts) == len(with_work) and (len(names) < 2 or is_numbered))
 
     def _is_work(self, folder: str) -> bool:
         """Return whether a candidate folder is a student's submission, and not other material."""

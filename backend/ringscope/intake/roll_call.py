@@ -31,39 +31,45 @@ def call_roll(roster: Roster, handed_in: Iterable[Student]) -> RollCall:
     """Match the submitters to the roster. A name that fits several students counts as unknown."""
     students = [*dict.fromkeys(handed_in)]
     index, known = RosterIndex(roster), {}
-    index.learn_assignment([who.name for one in students for who in one.people])
-    strangers: dict[str, bool] = {}
+    index.learn_assignment([who.name for student in students for who in student.people])
+    unmatched: dict[str, bool] = {}
     present: set[int] = set()
-    proven = {
-        (who.platform, place)
-        for one in students
-        for who in one.people
-        for place in index.by_id(who)
+    matched_by_id = {
+        (who.platform, position)
+        for student in students
+        for who in student.people
+        for position in index.by_id(who)
     }
     for student in students:
         members: list[Member] = []
         for member in student.people:
-            places = index.places(member)
+            positions = index.places(member)
             # If the matched student has already submitted under their own id, then a submitter with
             # a different id is another person with the same name.
-            is_taken = len(places) == 1 and (member.platform, places[0]) in proven
-            places = [] if is_taken and member.id and not index.by_id(member) else places
-            present.update(places)
-            if not places:
+            is_taken = len(positions) == 1 and (member.platform, positions[0]) in matched_by_id
+            positions = [] if is_taken and member.id and not index.by_id(member) else positions
+            present.update(positions)
+            if not positions:
                 has_id = member.platform == roster.platform == "Canvas" and member.id.isdecimal()
-                strangers[label_of(member)] = has_id
+                unmatched[label_of(member)] = has_id
                 # Clear the platform, because the id may belong to someone else there.
                 members.append(member._replace(platform=""))
-            elif roster.platform or len(places) > 1 or not member.id:
-                found = (roster.students[place] for place in places)
-                members += (Member(one.name, one.id, roster.platform) for one in found)
+            elif roster.platform or len(positions) > 1 or not member.id:
+                found = (roster.students[position] for position in positions)
+                members += (
+                    Member(enrolled.name, enrolled.id, roster.platform) for enrolled in found
+                )
             else:
                 members.append(member)
         known[student] = student._replace(members=tuple(members))
-    absent = [label_of(one) for place, one in enumerate(roster.students) if place not in present]
+    absent = [
+        label_of(enrolled)
+        for position, enrolled in enumerate(roster.students)
+        if position not in present
+    ]
     # If more submitters are unmatched than matched, the roster is probably for another course.
-    left = [who for who, has_id in strangers.items() if has_id and len(present) >= len(strangers)]
-    return RollCall(known, absent, [who for who in strangers if who not in left], left)
+    left = [who for who, has_id in unmatched.items() if has_id and len(present) >= len(unmatched)]
+    return RollCall(known, absent, [who for who in unmatched if who not in left], left)
 
 
 class RosterIndex:
@@ -79,16 +85,19 @@ class RosterIndex:
         self._exact: dict[str, set[int]] = defaultdict(set)
         self._aliases: dict[str, set[int]] = defaultdict(set)
         self._groups: dict[str, set[int]] = defaultdict(set)
-        for place, one in enumerate(roster.students):
-            logins = [alias.partition("@")[0] for alias in one.aliases]
+        for index, student in enumerate(roster.students):
+            logins = [alias.partition("@")[0] for alias in student.aliases]
             for table, keys in (
-                (self._ids, [one.id]),
-                (self._exact, [alias.casefold() for alias in (*one.aliases, *logins)]),
-                (self._aliases, [*_keys(one.name, *one.aliases, *logins), *_name_keys(one.name)]),
-                (self._groups, _keys(one.group)),
+                (self._ids, [student.id]),
+                (self._exact, [alias.casefold() for alias in (*student.aliases, *logins)]),
+                (
+                    self._aliases,
+                    [*_keys(student.name, *student.aliases, *logins), *_name_keys(student.name)],
+                ),
+                (self._groups, _keys(student.group)),
             ):
                 for key in filter(None, keys):
-                    table[key].add(place)
+                    table[key].add(index)
 
     def learn_assignment(self, folders: Sequence[str]) -> None:
         """Detect a common prefix or suffix in folder names, such as `kv-store-` in `kv-store-ann`.
@@ -96,18 +105,20 @@ class RosterIndex:
         Later calls of `places` ignore this part of a name.
         """
         names = [folder.rpartition("/")[2] for folder in sorted(folders)]
-        fitting = Counter(
-            around
+        affixes = Counter(
+            affix
             for name in names
             if not self.called(name)
-            for around, rest in _splits(name)
+            for affix, rest in _splits(name)
             # In `ann_bob`, both parts are students, so neither is the assignment's name.
-            if (self.called(rest) or self.group(rest)) and not self.called(around.strip("-"))
+            if (self.called(rest) or self.group(rest)) and not self.called(affix.strip("-"))
         )
-        for around, times in fitting.most_common(1):
-            having = sum(around in dict(_splits(name)) for name in names if not self.called(name))
-            if times > 1 or 2 * having > len(names):
-                self._around = around
+        for affix, times in affixes.most_common(1):
+            with_affix = sum(
+                affix in dict(_splits(name)) for name in names if not self.called(name)
+            )
+            if times > 1 or 2 * with_affix > len(names):
+                self._around = affix
 
     def places(self, who: Member) -> list[int]:
         """Return the roster index of the submitter `who`, or of all members if `who` is a group.
@@ -123,11 +134,11 @@ class RosterIndex:
         if who.platform and who.platform == self._roster.platform:
             # Moodle's group ids look like its participant ids, so the name has to match too.
             found = self._ids.get(who.id, set())
-            return [place for place in found if who.platform != "Moodle" or self._is(place, name)]
-        fitting = self.by_id(who) or self.called(names[0]) or self.called(names[1])
-        if not fitting and who.platform == "Brightspace":  # Some schools add the login to the name.
-            fitting = [*{place for part in name.split(" - ") for place in self.called(part)}]
-        return fitting if len(fitting) == 1 else []
+            return [index for index in found if who.platform != "Moodle" or self._is(index, name)]
+        matches = self.by_id(who) or self.called(names[0]) or self.called(names[1])
+        if not matches and who.platform == "Brightspace":  # Some schools add the login to the name.
+            matches = [*{index for part in name.split(" - ") for index in self.called(part)}]
+        return matches if len(matches) == 1 else []
 
     def by_id(self, who: Member) -> list[int]:
         """Return the roster indexes of the students who have the id of `who`.
@@ -153,10 +164,13 @@ class RosterIndex:
         found = sorted(self._groups.get(_key(name), ()))
         return found if len({_key(self._roster.students[n].group) for n in found}) == 1 else []
 
-    def _is(self, place: int, name: str) -> bool:
-        own, word = self._roster.students[place].name, plain_key(self._roster.words.participant)
-        is_anonymous = plain_key(own).startswith(word) and plain_key(name) == word
-        return is_anonymous or any(key in plain_key(name) for key in _name_keys(own))
+    def _is(self, index: int, name: str) -> bool:
+        enrolled_name, word = (
+            self._roster.students[index].name,
+            plain_key(self._roster.words.participant),
+        )
+        is_anonymous = plain_key(enrolled_name).startswith(word) and plain_key(name) == word
+        return is_anonymous or any(key in plain_key(name) for key in _name_keys(enrolled_name))
 
 
 def label_of(who: Member | Enrolled) -> str:

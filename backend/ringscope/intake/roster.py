@@ -130,44 +130,53 @@ def _parse(text: str) -> Roster:
     titles = [re.sub(r"\uff08(\d+)\uff09$", r"(\1)", title) for title in titles]
     headings = [*map(plain_key, titles)]
     rows = [row + [""] * (len(titles) - len(row)) for row in rows if row != titles]
-    places = {
-        what: next((headings.index(one) for one in known.split() if one in headings), None)
-        for what, known in _HEADINGS.items()
+    columns = {
+        field: next(
+            (headings.index(heading) for heading in known.split() if heading in headings), None
+        )
+        for field, known in _HEADINGS.items()
     }
-    if places["modified"] is None:
-        places |= _places_of_worksheet(titles, rows)
-    if places["name"] is places["last"] is None and _IDS.isdisjoint(headings):
+    if columns["modified"] is None:
+        columns |= _places_of_worksheet(titles, rows)
+    if columns["name"] is columns["last"] is None and _IDS.isdisjoint(headings):
         return Roster([*_addressees(text)] or _listed([row.cells for row in rows_of(text, ())]))
     is_canvas = "canvasuserid" in headings or {"id", "sisloginid"} <= {*headings}
     is_canvas |= {"student", "id", "section"} <= {*headings}
-    platform = "Canvas" if is_canvas else "Moodle" if places["modified"] is not None else ""
+    platform = "Canvas" if is_canvas else "Moodle" if columns["modified"] is not None else ""
     graded = [n for n, title in enumerate(titles) if is_canvas and _ASSIGNMENT.search(title)]
-    if platform == "Moodle" and places["grade"] is not None:
-        graded = [places["grade"]]
+    if platform == "Moodle" and columns["grade"] is not None:
+        graded = [columns["grade"]]
     # The column "Grade can be changed" follows the maximum, possibly after a column for marking
     # state.
-    after = places["maximum"] if platform == "Moodle" else None
+    after = columns["maximum"] if platform == "Moodle" else None
     locks = slice(0) if after is None else slice(after + 1, after + 3)
-    students, maxima, words = [], {titles[place]: "" for place in graded}, MoodleWords()
+    students, maxima, words = [], {titles[column]: "" for column in graded}, MoodleWords()
     for row in rows:
-        cell = {what: "" if place is None else row[place] for what, place in places.items()}
-        ids = (one for key, one in zip(headings, row, strict=False) if key in _IDS or "@" in one)
-        aliases = [one.removeprefix("#") for one in ids if one]  # Brightspace writes #1234.
-        known_as = re.sub(r"^#|(?<=\d)\.0$", "", cell["id"])  # A script may write 1234.0.
+        cell = {field: "" if column is None else row[column] for field, column in columns.items()}
+        ids = (
+            value for key, value in zip(headings, row, strict=False) if key in _IDS or "@" in value
+        )
+        aliases = [value.removeprefix("#") for value in ids if value]  # Brightspace writes #1234.
+        student_id = re.sub(r"^#|(?<=\d)\.0$", "", cell["id"])  # A script may write 1234.0.
         grades = {titles[n]: row[n] for n in graded}
         name = cell["name"] or f"{cell['first']} {cell['last']}".strip()
-        name = name or next(filter(None, [known_as, *aliases]), "")
+        name = name or next(filter(None, [student_id, *aliases]), "")
         if _POINTS_ROW in (plain_key(row[0]), plain_key(name)):
             maxima = grades
         elif name and plain_key(name) not in _NOBODY and not _STAFF.fullmatch(cell["role"]):
             if platform == "Moodle":
-                if not (participant := _PARTICIPANT.fullmatch(known_as)) and not known_as.isdigit():
+                if (
+                    not (participant := _PARTICIPANT.fullmatch(student_id))
+                    and not student_id.isdigit()
+                ):
                     continue
-                words = _words(titles, places, participant[1] if participant else words.participant)
-                known_as, maxima = re.sub(r"\D", "", known_as), {words.grade: cell["maximum"]}
+                words = _words(
+                    titles, columns, participant[1] if participant else words.participant
+                )
+                student_id, maxima = re.sub(r"\D", "", student_id), {words.grade: cell["maximum"]}
             details = cell["group"], cell["section"], cell["modified"], grades
             is_locked = any(map(_NO.fullmatch, row[locks]))
-            students.append(Enrolled(name, known_as, aliases, *details, is_locked))
+            students.append(Enrolled(name, student_id, aliases, *details, is_locked))
     return Roster(students, platform, maxima, words)
 
 
@@ -178,26 +187,30 @@ def _places_of_worksheet(titles: Sequence[str], rows: Sequence[Sequence[str]]) -
     marks, which are the same in all rows. The time of the grade is the last heading that ends in
     parentheses. Returns the index of each column, or `{}` if the table has a different layout.
     """
-    own = [row for row in rows if _PARTICIPANT.fullmatch(row[0])]
+    participants = [row for row in rows if _PARTICIPANT.fullmatch(row[0])]
     bracketed = [n for n, title in enumerate(titles) if re.search(r"\D[)\uff09]$", title)]
-    if 2 * len(own) <= len(rows) or not bracketed:
+    if 2 * len(participants) <= len(rows) or not bracketed:
         return {}
-    for place in reversed(range(2, bracketed[-1])):
-        full, *others = {row[place] for row in own}
-        is_timed = plain_key(titles[place - 1])[:4] in plain_key(titles[bracketed[-1]])
+    for column in reversed(range(2, bracketed[-1])):
+        full, *others = {row[column] for row in participants}
+        is_timed = plain_key(titles[column - 1])[:4] in plain_key(titles[bracketed[-1]])
         is_maximum = _FULL_MARKS.fullmatch(full) or ((full.isdigit() or "\n" in full) and is_timed)
         if not others and is_maximum:
-            found = {"id": 0, "name": 1, "maximum": place, "modified": bracketed[-1]}
-            return found | {"grade": place - 1}
+            found = {"id": 0, "name": 1, "maximum": column, "modified": bracketed[-1]}
+            return found | {"grade": column - 1}
     return {}
 
 
 def _words(
-    titles: Sequence[str], places: Mapping[str, int | None], participant: str
+    titles: Sequence[str], columns_found: Mapping[str, int | None], participant: str
 ) -> MoodleWords:
     columns = {"identifier": "id", "name": "name", "grade": "grade", "modified": "modified"}
-    own = {word: titles[n] for word, what in columns.items() if (n := places[what]) is not None}
-    return MoodleWords(**own, participant=participant)
+    headings = {
+        word: titles[n]
+        for word, field in columns.items()
+        if (n := columns_found[field]) is not None
+    }
+    return MoodleWords(**headings, participant=participant)
 
 
 def _addressees(text: str) -> Iterator[Enrolled]:
@@ -219,8 +232,11 @@ def _listed(rows: Sequence[Sequence[str]]) -> list[Enrolled]:
             "its first rows have no heading such as Student, Name, ID or Email; export it in "
             "English, or add one"
         )
-    names = ([one for one in cells if "@" not in one] or cells for cells in people)
-    return [Enrolled(", ".join(own), aliases=all_) for own, all_ in zip(names, people, strict=True)]
+    names = ([cell for cell in cells if "@" not in cell] or cells for cells in people)
+    return [
+        Enrolled(", ".join(parts), aliases=aliases)
+        for parts, aliases in zip(names, people, strict=True)
+    ]
 
 
 def _without_titles(rows: Sequence[Sequence[str]]) -> Sequence[Sequence[str]]:

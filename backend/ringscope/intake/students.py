@@ -68,15 +68,15 @@ def by_student(tree: FileTree) -> FileTree:
         above = next((above for above in upwards(path) if above in moves), None)
         if above is None:
             return path
-        return (place := moves[above]) and place + path.removeprefix(above)
+        return (new_path := moves[above]) and new_path + path.removeprefix(above)
 
     for path in (*tree.files, *tree.folders, *grouped.students, ""):
-        if (place := moved(path)) is not None:
-            grouped.add(place, tree.files.get(path))
+        if (new_path := moved(path)) is not None:
+            grouped.add(new_path, tree.files.get(path))
             if path in tree.problems:
-                grouped.problems[place] = tree.problems[path]
+                grouped.problems[new_path] = tree.problems[path]
             if path in tree.notes:
-                grouped.notes.setdefault(place, []).extend(tree.notes[path])
+                grouped.notes.setdefault(new_path, []).extend(tree.notes[path])
     return grouped
 
 
@@ -90,25 +90,33 @@ def _downloads(
     """
     if folder.count("/") >= _MAX_DEPTH:
         return []
-    own = download_in(tree, folder, children[folder])
-    if own and not is_whole and own.platform == "Canvas" and own.students < 2:
+    direct = download_in(tree, folder, children[folder])
+    if direct and not is_whole and direct.platform == "Canvas" and direct.students < 2:
         return []
     rest = [path for path in children[folder] if not is_paper(tree, path)]
-    rest = [path for path in rest if not own or path not in own.entries]
+    rest = [path for path in rest if not direct or path not in direct.entries]
     folders = [path for path in rest if path in tree.folders]
-    if own:
-        platforms = {own.platform}
+    if direct:
+        platforms = {direct.platform}
     elif len(rest) == len(folders) == 1:
         return _downloads(tree, children, folders[0], is_whole)
     else:
-        each = [found for path in folders if (found := _downloads(tree, children, path, False))]
-        others, students = len(rest) - len(each), sum(one.students for some in each for one in some)
+        per_folder = [
+            found for path in folders if (found := _downloads(tree, children, path, False))
+        ]
+        others, students = (
+            len(rest) - len(per_folder),
+            sum(download.students for in_folder in per_folder for download in in_folder),
+        )
         if students <= others or (others and not is_whole):
             return []
-        platforms = {one.platform for some in each for one in some}
+        platforms = {download.platform for in_folder in per_folder for download in in_folder}
     # Next to a download, a folder with a single late student also counts as a download.
-    inner = (one for path in folders for one in _downloads(tree, children, path, True))
-    return [*filter(None, [own]), *(one for one in inner if one.platform in platforms)]
+    inner = (download for path in folders for download in _downloads(tree, children, path, True))
+    return [
+        *filter(None, [direct]),
+        *(download for download in inner if download.platform in platforms),
+    ]
 
 
 def _moves(download: Download, tree: FileTree, grouped: FileTree) -> dict[str, str | None]:
@@ -119,22 +127,24 @@ def _moves(download: Download, tree: FileTree, grouped: FileTree) -> dict[str, s
     by_id: dict[object, dict[str, Entry]] = defaultdict(dict)
     for path, entry in download.entries.items():
         by_id[path if download.platform == "Gradescope" else entry.student[:2]][path] = entry
-    firsts = [min(own.values(), key=lambda entry: bool(entry.name)) for own in by_id.values()]
+    firsts = [
+        min(entries.values(), key=lambda entry: bool(entry.name)) for entries in by_id.values()
+    ]
     namesakes = Counter(first.folder for first in firsts)
     moves: dict[str, str | None] = dict.fromkeys(
         filter(None, [*download.entries, download.listing])
     )
-    for first, own in zip(firsts, by_id.values(), strict=True):
+    for first, entries in zip(firsts, by_id.values(), strict=True):
         folder = f"{download.folder}/{first.folder}".lstrip("/")
         if first.name and namesakes[first.folder] > 1:
             folder += f"_{first.student.id}"
         taken = tree.files, tree.folders, grouped.students
         while first.name and any(folder in paths for paths in taken):
             folder += f"_{first.student.id}"
-        *earlier, last = sorted({entry.attempt for entry in own.values()})
+        *earlier, last = sorted({entry.attempt for entry in entries.values()})
         if earlier:
             grouped.notes[folder] = [f"of {len(earlier) + 1} attempts the last counts, {last}"]
-        counted = {path: entry for path, entry in own.items() if entry.attempt == last}
+        counted = {path: entry for path, entry in entries.items() if entry.attempt == last}
         times = Counter(entry.name for entry in counted.values())
         for path, entry in counted.items():
             name = entry.name if entry.name and times[entry.name] == 1 else basename(path)

@@ -50,8 +50,8 @@ def rows_of(text: str, headings: Collection[str]) -> list[Row]:
         for sign in _DELIMITERS:
             cells = [*filter(str.strip, next(csv.reader([line], delimiter=sign), ()))]
             known = len({plain_key(cell) for cell in cells}.intersection(headings))
-            if cells and (merit := (known, len(cells))) > best:
-                best, start, delimiter = merit, number, sign
+            if cells and (score := (known, len(cells))) > best:
+                best, start, delimiter = score, number, sign
     # This is a plain list, in which a line with two cells is a name with a comma.
     if best < (0, 3):
         start = 0

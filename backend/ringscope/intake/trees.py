@@ -97,8 +97,8 @@ class FileTree:
 
     def discard(self, path: str) -> None:
         """Remove a file, or a folder and its content, from the tree."""
-        self.files = {one: file for one, file in self.files.items() if path not in upwards(one)}
-        self.folders = {one for one in self.folders if path not in upwards(one)}
+        self.files = {name: file for name, file in self.files.items() if path not in upwards(name)}
+        self.folders = {folder for folder in self.folders if path not in upwards(folder)}
 
     def notes_on(self, path: str) -> list[str]:
         """Return the notes on `path` and on the folders above it."""
@@ -268,11 +268,11 @@ def _unpack(
         tree.add(folder)
     added: dict[str, UserFile] = {}
     for member in members:
-        place = (
+        member_path = (
             f"{folder}/{member.path}".lstrip("/") if member.path else _without_ending(tree, path)
         )
-        tree.add(place, None if member.is_folder else member)
+        tree.add(member_path, None if member.is_folder else member)
         if not member.is_folder:
-            added[place] = member
-    for place, _ in _archives(added):
-        _open_within(tree, place, allowance, depth + 1)
+            added[member_path] = member
+    for member_path, _ in _archives(added):
+        _open_within(tree, member_path, allowance, depth + 1)

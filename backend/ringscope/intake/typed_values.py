@@ -42,11 +42,11 @@ def _read(value: object, kind: inspect.Type) -> object:
 
 
 def _read_table(table: dict[str, object], kinds: dict[str, inspect.Type]) -> dict[str, object]:
-    read = dict(table)
-    for typed, value in table.items():
+    result = dict(table)
+    for key, value in table.items():
         with suppress(UnreadableError):
-            name = read_choice(typed, kinds)
-            if name == typed or name not in read:
-                read[name] = read.pop(typed)
-                read[name] = _read(value, kinds[name])
-    return read
+            name = read_choice(key, kinds)
+            if name == key or name not in result:
+                result[name] = result.pop(key)
+                result[name] = _read(value, kinds[name])
+    return result

@@ -52,20 +52,20 @@ def unwrap(text: str) -> NotedText:
     """
     text_alone = text.removeprefix("\ufeff")
     plain = TERMINAL_CODES.sub("", text_alone)
-    taken = ["colour codes"] if plain != text_alone else []
+    removed = ["colour codes"] if plain != text_alone else []
     if len(OTHER_BREAK.findall(plain)) > max(plain.count("\n"), plain.count("\r")):
         plain = OTHER_BREAK.sub("\n", plain)
-        taken.append("changed line ends")
+        removed.append("changed line ends")
     lines = re.split(r"\r{0,2}\n|\r", plain)
-    written = [*filter(str.strip, lines)]
-    for what, take_off in 2 * _WRAPPERS:  # Two passes, since wrappers can nest in any order.
-        if written and (within := take_off(written)) != written:
-            places = [place for place, line in enumerate(lines) if line.strip()]
-            written = [*filter(str.strip, within)]
-            taken.append(what)
-            for place, line in zip(places, within, strict=True):
-                lines[place] = line
-    return NotedText("\n".join(lines), (taken_off(taken),)) if taken else NotedText(text)
+    non_blank = [*filter(str.strip, lines)]
+    for description, clean in 2 * _WRAPPERS:  # Two passes, since wrappers can nest in any order.
+        if non_blank and (cleaned := clean(non_blank)) != non_blank:
+            indexes = [index for index, line in enumerate(lines) if line.strip()]
+            non_blank = [*filter(str.strip, cleaned)]
+            removed.append(description)
+            for index, line in zip(indexes, cleaned, strict=True):
+                lines[index] = line
+    return NotedText("\n".join(lines), (taken_off(removed),)) if removed else NotedText(text)
 
 
 def taken_off(wrappers: Sequence[str]) -> str:
@@ -113,8 +113,10 @@ def _without_numbers(lines: list[str]) -> list[str]:
         return lines
     # Numbers that do not count from 1 upwards may be ticks.
     numbers = [int(found[1]) for found in map(_NUMBER.match, lines) if found]
-    counts = numbers[:1] == [1] and numbers == sorted(set(numbers)) and numbers[-1] < 2 * len(lines)
-    return _without_margin(_NUMBER, lines) if counts else lines
+    are_line_numbers = (
+        numbers[:1] == [1] and numbers == sorted(set(numbers)) and numbers[-1] < 2 * len(lines)
+    )
+    return _without_margin(_NUMBER, lines) if are_line_numbers else lines
 
 
 def _without_cells(lines: list[str]) -> list[str]:

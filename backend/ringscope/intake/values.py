@@ -98,10 +98,10 @@ def read_choice(text: str, choices: Iterable[str]) -> str:
     if text in known:
         return text
     wanted = folded(_bare(text).removesuffix("."))
-    alike = [choice for choice in known if folded(choice) == wanted]
-    if len(alike) == 1:
-        return alike[0]
-    meant = alike[:2] or filter(None, [suggest(text, known)])
+    matches = [choice for choice in known if folded(choice) == wanted]
+    if len(matches) == 1:
+        return matches[0]
+    meant = matches[:2] or filter(None, [suggest(text, known)])
     raise UnreadableError(f"one of {', '.join(known)}", text, *meant)
 
 
@@ -148,8 +148,8 @@ def read_whole(text: str, low: int | None = None, high: int | None = None) -> in
     Raises `UnreadableError` if it is invalid, ambiguous, or outside the inclusive bounds.
     """
     numbers = _whole_meanings(text)
-    fitting = [n for n in numbers if (low is None or low <= n) and (high is None or n <= high)]
-    if len(numbers) == len(fitting) == 1:
+    in_bounds = [n for n in numbers if (low is None or low <= n) and (high is None or n <= high)]
+    if len(numbers) == len(in_bounds) == 1:
         return int(numbers[0])
     meant = numbers if len(numbers) == 2 else ()
     raise UnreadableError(f"a whole number{_bounds(low, high)}", text, *meant)
@@ -268,8 +268,8 @@ def read_list(text: str) -> list[str]:
     if thousands := re.search(r"(?<![\d.])(\d{1,3}),(0\d\d)\b", word):
         if ", " in word:
             return word.split(", ")
-        one, two = "".join(thousands.groups()), f"{thousands[1]} and {int(thousands[2])}"
-        raise UnreadableError("a list such as 1,2,3", thousands[0], one, two)
+        as_one, as_two = "".join(thousands.groups()), f"{thousands[1]} and {int(thousands[2])}"
+        raise UnreadableError("a list such as 1,2,3", thousands[0], as_one, as_two)
     return [part.strip() for part in word.split(",")]
 
 

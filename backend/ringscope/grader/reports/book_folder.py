@@ -77,7 +77,9 @@ class BookFolder:
         files = {name: _content(write) for name, write in _files(book)}
         self._check(files)
         self._written |= {_entry(name, content) for name, content in files.items()}
-        replace_file(self._journal, "".join(f"{one}\n" for one in sorted(self._written)).encode())
+        replace_file(
+            self._journal, "".join(f"{entry}\n" for entry in sorted(self._written)).encode()
+        )
         for name, content in files.items():
             (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
             replace_file(self.folder / name, content)
@@ -105,7 +107,7 @@ def _files(book: GradeBook) -> Iterator[tuple[str, Callable[[TextIO], None]]]:
     """Yield the relative path of each file of the book, and the function that writes the file."""
     taken: set[str] = set()
     students = (f"{row.first.student} {row.first.student_id}".strip() for row in book.rows)
-    names = [unique_name(folder_name(who), taken) for who in students]
+    names = [unique_name(folder_name(student), taken) for student in students]
     yield _INDEX, partial(write_book_page, book, pages=[*map(_PAGE.format, names)])
     tables = (table.form for table in platform_tables(book.sheet) if not table.problem)
     for path, form in (*_FOR_STAFF.items(), *((f"{form}.csv", form) for form in tables)):

@@ -66,10 +66,10 @@ class Correction(msgspec.Struct, frozen=True):
         `graded` is the points before the correction, if there were any. `most` is the full marks.
         """
         before = "" if graded is None else f" from {graded}"
-        what = {"excused": "Excused", "dropped": "Has dropped the course"}.get(
+        decision = {"excused": "Excused", "dropped": "Has dropped the course"}.get(
             str(self.points), f"Corrected by staff{before} to {self.points} of {most} points"
         )
-        return blank_unprintable(f"{what}: {self.reason.rstrip('.')}.")
+        return blank_unprintable(f"{decision}: {self.reason.rstrip('.')}.")
 
 
 def read_corrections(path: Path) -> list[Correction]:
@@ -82,51 +82,51 @@ def read_corrections(path: Path) -> list[Correction]:
     except (IntakeError, csv.Error) as error:
         raise IntakeError(f"{path.name}: {error}") from None
     headings = [plain_key(cell) for row in rows[:1] for cell in row.cells]
-    places = {
-        what: [headings.index(key) for key in keys if key in headings]
-        for what, keys in _HEADINGS.items()
+    columns = {
+        field: [headings.index(key) for key in keys if key in headings]
+        for field, keys in _HEADINGS.items()
     }
-    if rows and not (places["student"] and places["points"] and places["reason"]):
+    if rows and not (columns["student"] and columns["points"] and columns["reason"]):
         raise IntakeError(f"{path.name}: its first row must be {NO_CORRECTIONS.strip()}")
     corrections = []
     for line, cells in rows[1:]:
-        at = places["points"][0]
-        is_split = len(cells) > len(headings) or at + 1 in places["reason"]
-        if is_split and re.fullmatch(r"\d+,\d\d?", both := ",".join(cells[at : at + 2])):
-            if _is_valid_as_written(cells, places):
+        start = columns["points"][0]
+        is_split = len(cells) > len(headings) or start + 1 in columns["reason"]
+        if is_split and re.fullmatch(r"\d+,\d\d?", joined := ",".join(cells[start : start + 2])):
+            if _is_valid_as_written(cells, columns):
                 logging.getLogger("ringscope.intake").warning(
                     "%s, line %d: %s is read as %s points and the reason %s; write a fraction "
-                    "with a point", path.name, line, both, *cells[at : at + 2],
+                    "with a point", path.name, line, joined, *cells[start : start + 2],
                 )  # fmt: skip
             else:
-                cells[at : at + 2] = [both]  # The comma is a decimal mark.
+                cells[start : start + 2] = [joined]  # The comma is a decimal mark.
         # The reason may contain unquoted commas.
-        if places["reason"] == [last := len(headings) - 1]:
+        if columns["reason"] == [last := len(headings) - 1]:
             cells[last:] = [", ".join(filter(None, cells[last:]))]
         try:
-            corrections.append(_correction(*(_cell(cells, places[what]) for what in _HEADINGS)))
+            corrections.append(_correction(*(_cell(cells, columns[field]) for field in _HEADINGS)))
         except IntakeError as error:
             raise IntakeError(f"{path.name}, line {line}: {error}") from None
     return corrections
 
 
-def _is_valid_as_written(cells: Sequence[str], places: Mapping[str, Sequence[int]]) -> bool:
+def _is_valid_as_written(cells: Sequence[str], columns: Mapping[str, Sequence[int]]) -> bool:
     """Return whether a row is a valid correction without merging cells, and has no extra cells.
 
     In such a row, a number after the points is the reason, such as a ticket number. It is not the
     fractional part of the points.
     """
     try:
-        _correction(*(_cell(cells, places[what]) for what in _HEADINGS))
+        _correction(*(_cell(cells, columns[field]) for field in _HEADINGS))
     except IntakeError:
         return False
-    last_known = max(place for found in places.values() for place in found)
+    last_known = max(column for indexes in columns.values() for column in indexes)
     return not any(cells[last_known + 1 :])
 
 
-def _cell(cells: Sequence[str], places: Sequence[int]) -> str:
+def _cell(cells: Sequence[str], columns: Sequence[int]) -> str:
     """Return the first non-empty cell in the given columns, or "" if there is none."""
-    return next((cells[place] for place in places if place < len(cells) and cells[place]), "")
+    return next((cells[column] for column in columns if column < len(cells) and cells[column]), "")
 
 
 def _correction(student: str, points: str, reason: str, assignment: str) -> Correction:
@@ -140,5 +140,7 @@ def _correction(student: str, points: str, reason: str, assignment: str) -> Corr
         )
     if not (student and reason):
         raise IntakeError(f"it names no {'reason' if student else 'student'}; add one")
-    new = float(points.replace(",", ".")) if is_number else _WORDS[points.casefold()]
-    return Correction(student[:1000], new, reason[:1000], _ASSIGNMENTS[plain_key(assignment)])
+    new_points = float(points.replace(",", ".")) if is_number else _WORDS[points.casefold()]
+    return Correction(
+        student[:1000], new_points, reason[:1000], _ASSIGNMENTS[plain_key(assignment)]
+    )

@@ -59,16 +59,16 @@ class FinalGrade(NamedTuple):
             return replace(
                 graded, kind=kind, official=None, strict=None, problem=self.doubt or None
             )
-        most = section.max if graded.kind and not self.correction else self.max
+        full_marks = section.max if graded.kind and not self.correction else self.max
         if self.correction:
             has_passed = self.points >= self.max
             verdict = Check("correction", "Corrected by staff", 0, 0, has_passed, self.notes[0])
             notes = (*graded.notes, *filter(None, [graded.problem]))
             graded = replace(graded, verdict=verdict, problem=None, notes=notes)
         elif section.total > self.points:
-            note = f"The scripts of this edition give {section.total} points; {most} count."
+            note = f"The scripts of this edition give {section.total} points; {full_marks} count."
             graded = replace(graded, notes=(*graded.notes, note))
         rubric = "strict" if graded.strict and not graded.official else "official"
         return replace(
-            graded, kind=self.kind, **{rubric: Section(self.points, most, section.checks)}
+            graded, kind=self.kind, **{rubric: Section(self.points, full_marks, section.checks)}
         )

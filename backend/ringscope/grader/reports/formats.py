@@ -51,8 +51,8 @@ def outcome(grade: GradedLogSet) -> str:
         return f"not graded: {grade.problem}"
     if not grade.sections:  # The student is excused or has dropped the course.
         return "".join(grade.notes[:1])
-    named = " ".join(check.id for check in grade.lost[:10])
-    return f"{named} and {len(grade.lost) - 10} more" if len(grade.lost) > 10 else named
+    check_ids = " ".join(check.id for check in grade.lost[:10])
+    return f"{check_ids} and {len(grade.lost) - 10} more" if len(grade.lost) > 10 else check_ids
 
 
 # --- For machines ---------------------------------------------------------------------------------
@@ -66,15 +66,15 @@ def write_json(grades: Iterable[GradedLogSet], out: TextIO) -> None:
 def _grade_value(grade: GradedLogSet) -> dict[str, object]:
     """Return a grade as a dict for JSON. If it has both rubrics, `strict` holds the second."""
     section = grade.section
-    whole: dict[str, object] = {"path": grade.path, "kind": grade.kind, **_section_value(section)}
-    whole["total"] = section.total if grade.sections else None
-    whole["rubric"] = "strict" if grade.strict is section else "official"
+    fields: dict[str, object] = {"path": grade.path, "kind": grade.kind, **_section_value(section)}
+    fields["total"] = section.total if grade.sections else None
+    fields["rubric"] = "strict" if grade.strict is section else "official"
     if grade.official is not None and grade.strict is not None:
-        whole["strict"] = _section_value(grade.strict)
-    whole |= {"missing": grade.missing, "notes": grade.notes}
+        fields["strict"] = _section_value(grade.strict)
+    fields |= {"missing": grade.missing, "notes": grade.notes}
     if grade.problem is not None:
-        whole["error"] = grade.problem
-    return whole
+        fields["error"] = grade.problem
+    return fields
 
 
 def _section_value(section: Section) -> dict[str, object]:
@@ -111,8 +111,8 @@ def csv_cell(text: str) -> str:
 
     This also protects spreadsheets that split cells at semicolons.
     """
-    first = "'" if text.startswith(("=", "+", "-", "@", "\t", "\r")) else ""
-    return first + re.sub(r';(?="?[-=+@])', ";'", escape_unprintable(text))
+    prefix = "'" if text.startswith(("=", "+", "-", "@", "\t", "\r")) else ""
+    return prefix + re.sub(r';(?="?[-=+@])', ";'", escape_unprintable(text))
 
 
 def for_excel(write: Callable[[T, TextIO], None]) -> Callable[[T, TextIO], None]:
@@ -158,9 +158,9 @@ _SPECIAL |= {ord("<"): "&lt;", ord(">"): "&gt;", ord("&"): "&amp;"}
 
 def write_markdown(grades: Iterable[GradedLogSet], out: TextIO) -> None:
     """Write the checks of each log set as Markdown, after an overview if there are several sets."""
-    whole = list(grades)
-    lines = [*(_class_lines(whole) if len(whole) > 1 else ())]
-    for grade in whole:
+    all_grades = list(grades)
+    lines = [*(_class_lines(all_grades) if len(all_grades) > 1 else ())]
+    for grade in all_grades:
         lines += _set_lines(grade)
     out.writelines(f"{line}\n" for line in lines)
 
@@ -176,8 +176,8 @@ def _class_lines(grades: Sequence[GradedLogSet]) -> Iterator[str]:
     for points_of_kind in summarize_class(grades):
         yield f"\n**{points_of_kind.title}**: {points_of_kind.statistics}.\n"
         for lost in points_of_kind.lost:
-            what = f"{_markdown(lost.check)} {_markdown(lost.title)}"
-            yield f"- {what}: points lost in {lost.sets} of {lost.of}"
+            check_label = f"{_markdown(lost.check)} {_markdown(lost.title)}"
+            yield f"- {check_label}: points lost in {lost.sets} of {lost.of}"
     yield ""
 
 
@@ -214,9 +214,13 @@ def write_html(
 
     Extra keyword arguments are passed to the Jinja template.
     """
-    page, whole = _templates().get_template(template), list(grades)
-    values = {"grades": whole, "summaries": summarize_class(whole), "rubrics": rubrics_of(whole)}
-    alone = len({grade.path for grade in whole}) == 1
+    page, all_grades = _templates().get_template(template), list(grades)
+    values = {
+        "grades": all_grades,
+        "summaries": summarize_class(all_grades),
+        "rubrics": rubrics_of(all_grades),
+    }
+    alone = len({grade.path for grade in all_grades}) == 1
     out.writelines(
         page.generate(values, alone=alone, kind_title=kind_title, outcome=outcome, **more)
     )

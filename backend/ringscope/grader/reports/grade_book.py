@@ -136,12 +136,14 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         if self.inventory is None:
             return []
         remarks, rows = self.inventory.remarks, self.rows
-        if lent := [row.label for row in rows if row.has_staff_mp1]:
-            remarks.append(f"Graded on the staff's MP1: {'; '.join(lent)}.")
-        lacking = [row.label for row in rows if any(one.lacks_mp1 for one in row.grades.values())]
-        if lacking and not self.has_staff_mp1:
+        if with_staff_mp1 := [row.label for row in rows if row.has_staff_mp1]:
+            remarks.append(f"Graded on the staff's MP1: {'; '.join(with_staff_mp1)}.")
+        without_mp1 = [
+            row.label for row in rows if any(grade.lacks_mp1 for grade in row.grades.values())
+        ]
+        if without_mp1 and not self.has_staff_mp1:
             remarks.append(
-                f"Stores without an MP1: {'; '.join(lacking)}. To grade them on yours, name it "
+                f"Stores without an MP1: {'; '.join(without_mp1)}. To grade them on yours, name it "
                 "with --staff-mp1."
             )
         return remarks + self.sheet.remarks
@@ -176,7 +178,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         """A sentence that states which run counts, the edition of the scripts, and the compiler."""
         runs = pluralize(self.runs, "run")
         rule = f"The {self.counted} of {runs} counts, by the scripts of edition {self.edition}"
-        compiler = next((one.built_with for one in self.grades if one.built_with), "")
+        compiler = next((grade.built_with for grade in self.grades if grade.built_with), "")
         return f"{rule}; C++ was built with {compiler}." if compiler else f"{rule}."
 
     @cached_property
@@ -184,17 +186,17 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         """A row for each student who has a final grade, including each member of a group."""
         sources = {(grade.name, grade.kind): grade for grade in self.grades}
         rows, taken = [], set[str]()
-        for who, finals in self.sheet.final_grades.items():
-            rows.append(row := StudentRow(unique_name(label_of(who), taken), finals, {}, []))
+        for person, finals in self.sheet.final_grades.items():
+            rows.append(row := StudentRow(unique_name(label_of(person), taken), finals, {}, []))
             for kind, final in finals.items():
-                grade = _of_member(sources.get(final.source) or self._grade_nothing(who), who)
+                grade = _of_member(sources.get(final.source) or self._grade_nothing(person), person)
                 row.sets.append(shown := final.apply(replace(_as_set(grade), path=row.label)))
                 row.grades[kind] = _with_final(grade, final, has_passed=not shown.has_failed)
         return rows
 
-    def _grade_nothing(self, who: Member) -> ProgramGrade:
+    def _grade_nothing(self, person: Member) -> ProgramGrade:
         nothing = ProgramResults(None, Build(False, "nothing was handed in", (), 0.0))
-        submission = Submission(who.name, Path(), Student(*who), {})
+        submission = Submission(person.name, Path(), Student(*person), {})
         return summarize_submission(submission, nothing, 1, self.counted, {})
 
     @property
@@ -247,7 +249,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
 
 
 def _student_of(grade: ProgramGrade) -> Student:
-    members = tuple(Member(who.name, who.id, who.platform) for who in grade.members)
+    members = tuple(Member(person.name, person.id, person.platform) for person in grade.members)
     return Student(grade.student, grade.student_id, grade.platform, members=members)
 
 
@@ -255,7 +257,7 @@ def _as_set(grade: ProgramGrade) -> GradedLogSet:
     verdict = None
     if not grade.passed and all(check.passed for check in grade.checks):
         reason = "The run that counts has full marks, but another run has lost points."
-        verdict = Check("runs", "Every run passes", 0, 0, False, reason)
+        verdict = Check("runs", "Every run passes", 0, 0, passed=False, reason=reason)
     return GradedLogSet(
         grade.name,
         grade.kind,
@@ -296,10 +298,14 @@ def _similar(submissions: Sequence[Submission], options: BatchOptions) -> Iterat
         return fingerprint(source.decode(errors="replace"))
 
     skeleton = read_skeleton(options.skeleton)
-    students = {one.name: one.student.key for one in submissions}
+    students = {submission.name: submission.student.key for submission in submissions}
     for kind, name in SOLUTION.items():
-        own = (one for one in submissions if one.kind == kind and name in one.files)
-        solutions = {one.name: of(one.files, name) for one in own}
+        of_kind = (
+            submission
+            for submission in submissions
+            if submission.kind == kind and name in submission.files
+        )
+        solutions = {submission.name: of(submission.files, name) for submission in of_kind}
         for pair in similar_pairs(solutions, of(skeleton.get(kind, {}), name)):
             if students[pair.first] != students[pair.second]:
                 yield pair
@@ -310,25 +316,29 @@ def _write_csv(book: GradeBook, out: TextIO) -> None:
     maxima, ordered = book.sheet.maxima, sorted(book.grades, key=lambda grade: grade.kind or "")
     checks = list(dict.fromkeys(check.id for grade in ordered for check in grade.checks))
     table = csv.writer(out, lineterminator="\n")
-    lent = ["staff_mp1"] if book.has_staff_mp1 else []
+    mp1_column = ["staff_mp1"] if book.has_staff_mp1 else []
     table.writerow([
-        "student", "id", "late", "total", "max", *maxima, "counted", *lent, "error", "notes",
+        "student", "id", "late", "total", "max", *maxima, "counted", *mp1_column, "error", "notes",
         *checks,
     ])  # fmt: skip
     for row in book.rows:
         points = {check.id: check.points for graded in row.sets for check in graded.checks}
         finals = [final.points for final in row.finals.values() if final.points is not None]
-        named = {kind: maxima[kind] for kind in book.choices.assignments if kind in maxima}
-        most = named | {kind: final.max for kind, final in row.finals.items() if kind or not named}
+        selected = {kind: maxima[kind] for kind in book.choices.assignments if kind in maxima}
+        maxes = selected | {
+            kind: final.max for kind, final in row.finals.items() if kind or not selected
+        }
+        notes = " ".join(note for grade in row.grades.values() for note in grade.notes)
         table.writerow([
-            csv_cell(row.first.student), csv_cell(row.first.student_id), "late" * row.is_late,
+            csv_cell(row.first.student), csv_cell(row.first.student_id),
+            "late" * row.is_late,
             tidy(sum(finals)) if len(finals) == len(row.finals) else "",
-            sum(most.values()),
+            sum(maxes.values()),
             *(row.finals[kind].points if kind in row.finals else "" for kind in maxima),
             f"{book.counted} of {book.runs}",
-            *("yes" * row.has_staff_mp1 for _ in lent),
+            *("yes" * row.has_staff_mp1 for _ in mp1_column),
             csv_cell("; ".join(graded.problem for graded in row.sets if graded.problem)),
-            csv_cell(" ".join(note for grade in row.grades.values() for note in grade.notes)),
+            csv_cell(notes),
             *(points.get(check, "") for check in checks),
         ])  # fmt: skip
 

@@ -33,22 +33,28 @@ def counting_logs(
             skeleton code. With skeleton code the grade is left for staff to decide, because anyone
             can copy a log.
     """
-    by_name = {one.name: one for one in submissions}
-    with_program = {one.student.key for one in submissions if _has_program(one)}
-    students = {one.student for one in submissions}
-    is_class = len(students) > 1 or any(one.platform or one.members for one in students)
+    by_name = {submission.name: submission for submission in submissions}
+    with_program = {
+        submission.student.key for submission in submissions if _has_program(submission)
+    }
+    students = {submission.student for submission in submissions}
+    is_class = len(students) > 1 or any(student.platform or student.members for student in students)
     # Each student's files, from all of that student's folders.
     files: dict[object, dict[str, UserFile]] = defaultdict(dict)
-    for one in submissions:
-        files[one.student.key] |= {f"{one.name}/{path}": file for path, file in one.files.items()}
+    for item in submissions:
+        files[item.student.key] |= {
+            f"{item.name}/{path}": file for path, file in item.files.items()
+        }
     may_count = (is_class if logs is None else logs) and not options.tests.test
     for grade in grades:
         submission, sets = by_name[grade.name], []
         if may_count and submission.student.key not in with_program:
-            only = options.kind or (submission.kind if options.skeleton else None)
-            own = files.pop(submission.student.key, {})
-            found = (one for one in log_sets_among(own) if one.problem != NO_LOGS)
-            sets = [one for one in found if only in (None, one.kind or only)]
+            only_kind = options.kind or (submission.kind if options.skeleton else None)
+            student_files = files.pop(submission.student.key, {})
+            found = (
+                log_set for log_set in log_sets_among(student_files) if log_set.problem != NO_LOGS
+            )
+            sets = [log_set for log_set in found if only_kind in (None, log_set.kind or only_kind)]
         if not sets:
             yield grade
         elif logs is None and options.skeleton:

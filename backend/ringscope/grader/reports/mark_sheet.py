@@ -97,11 +97,11 @@ class PersonMark(msgspec.Struct, frozen=True):
         grades = sorted((grade for _, grade in graded), key=_merit, reverse=True)
         points, counted = {}, dict[str, CountedWork]()
         for kind in dict.fromkeys(grade.kind for grade in grades):
-            best, *_ = rivals = [grade for grade in grades if grade.kind == kind]
-            worst = rivals[-1] if best.sections else best
+            best, *_ = of_kind = [grade for grade in grades if grade.kind == kind]
+            worst = of_kind[-1] if best.sections else best
             doubt = f"{worst.path}: " * (worst is not best) + str(worst.problem)
             doubt = "" if worst.sections else doubt
-            counted[kind or ""] = CountedWork(best.path, best.maximum, doubt, len(rivals))
+            counted[kind or ""] = CountedWork(best.path, best.maximum, doubt, len(of_kind))
             if kind and best.sections:  # The oldest scripts can give more than full marks.
                 points[kind] = min(best.section.total, best.section.max)
         is_certain = all(grade.sections for grade in grades)
@@ -161,13 +161,15 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         """
         people, sets = {}, defaultdict(list)
         for student, grade in graded:
-            for who in student.people:
-                people[who.key] = who
-                sets[who.key].append((student, grade))
-        marks = [PersonMark.of(who, sets[key]) for key, who in people.items()]
+            for person in student.people:
+                people[person.key] = person
+                sets[person.key].append((student, grade))
+        marks = [PersonMark.of(person, sets[key]) for key, person in people.items()]
         choices, maxima = choices or StaffChoices(), maxima or compute_maxima()
         kinds = {*choices.assignments, *choices.titles, *(k for m in marks for k in m.counted)}
-        maxima = {kind: most for kind, most in maxima.items() if kind in kinds and most}
+        maxima = {
+            kind: full_marks for kind, full_marks in maxima.items() if kind in kinds and full_marks
+        }
         return cls(marks, maxima, roster, choices, inventory or Inventory())
 
     @cached_property
@@ -182,8 +184,8 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
             return sorted(self.maxima.keys() & self.choices.assignments)
         counts = Counter(kind for mark in self.marks for kind in mark.points)
         students = sum(bool(mark.points) for mark in self.marks)
-        usual = [kind for kind, count in counts.items() if 2 * count > students] or [*self.maxima]
-        return sorted({*usual, *(kind for kind in self.maxima if kind in self.choices.titles)})
+        common = [kind for kind, count in counts.items() if 2 * count > students] or [*self.maxima]
+        return sorted({*common, *(kind for kind in self.maxima if kind in self.choices.titles)})
 
     @cached_property
     def everybody(self) -> list[PersonMark]:
@@ -194,13 +196,13 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     def _people(self) -> list[tuple[PersonMark, Enrolled]]:
         """Each person's mark and roster entry, which is empty if the person is not enrolled."""
         roster, index = self.roster or Roster(()), RosterIndex(self.roster)
-        strangers = {*self.inventory.unknown, *self.inventory.left}
+        not_enrolled = {*self.inventory.unknown, *self.inventory.left}
         people, present = [], set()
         for mark in self.marks:
             # A roster may list a student twice, for example in two sections.
             found = [roster.students[n] for n in index.by_id(mark.who) or index.places(mark.who)]
             keys = {(student.name, student.id) for student in found}
-            is_enrolled = len(keys) == 1 and label_of(mark.who) not in strangers
+            is_enrolled = len(keys) == 1 and label_of(mark.who) not in not_enrolled
             people.append((mark, found[0] if is_enrolled else Enrolled("")))
             present |= keys if is_enrolled else set()
         absent = (
@@ -224,20 +226,25 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
             if not correction.assignment and correction.given is not None:
                 # With --kind, the assignment is ambiguous only if this student has also submitted
                 # the other one.
-                meant = {*self.choices.assignments, *(kind for m in marks for kind in m.counted)}
+                candidates = {
+                    *self.choices.assignments,
+                    *(kind for m in marks for kind in m.counted),
+                }
                 kinds = [
-                    kind for kind in self.maxima if kind in meant or not self.choices.assignments
+                    kind
+                    for kind in self.maxima
+                    if kind in candidates or not self.choices.assignments
                 ]
-            about = f"The correction for {correction.student} is not applied"
+            prefix = f"The correction for {correction.student} is not applied"
             if len(people) != 1:
-                fits = "; ".join(sorted(map(label_of, people))) or "no student"
-                problems.append(f"{about}, since it fits {fits}. Name the student by the id.")
+                matches = "; ".join(sorted(map(label_of, people))) or "no student"
+                problems.append(f"{prefix}, since it fits {matches}. Name the student by the id.")
                 unclear |= people
             elif len(kinds) != 1 and correction.given is not None:
-                problems.append(f"{about}. Name its assignment, mp1 or mp2.")
+                problems.append(f"{prefix}. Name its assignment, mp1 or mp2.")
                 unclear |= people
             elif correction.assignment and correction.assignment not in self.maxima:
-                problems.append(f"{about}, since nobody has handed in {kinds[0].upper()}.")
+                problems.append(f"{prefix}, since nobody has handed in {kinds[0].upper()}.")
             else:
                 decided.setdefault(people.pop(), {}).update(dict.fromkeys(kinds, correction))
         return Decisions(decided, problems, unclear)
@@ -267,35 +274,41 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         # Release 0.11 stored only whether all of a person's grades were certain.
         stored = CountedWork(doubt="" if mark.is_certain else "the machine has disturbed a run")
         works = mark.counted or dict.fromkeys((*mark.points, *[""] * mark.has_other), stored)
-        other, corrections = works.get(""), self.decisions.of.get(mark.who, {})
+        unknown_work, corrections = works.get(""), self.decisions.of.get(mark.who, {})
         # If the assignment of a submission is unknown, it may be meant for any of the class's
         # assignments. It earns a definite 0 only if the class has just one.
-        is_placed = other and (other.doubt or len(self.assignments) == 1)
+        is_attributed = unknown_work and (unknown_work.doubt or len(self.assignments) == 1)
         kinds: list[Assignment | None] = [
             kind
             for kind in TESTS
             if kind in works
             or (kind in corrections and corrections[kind].given is not None)
-            or (kind in self.assignments and (kind in corrections or is_placed))
+            or (kind in self.assignments and (kind in corrections or is_attributed))
         ]
-        if other and not (kinds or corrections):
+        if unknown_work and not (kinds or corrections):
             kinds.append(None)
         for kind in kinds:
-            work = works.get(kind or "") or other or CountedWork()
+            work = works.get(kind or "") or unknown_work or CountedWork()
             earned = mark.points.get(kind) if kind else None
-            most = (
-                self.maxima.get(kind, 0) if kind and (work is other or not work.max) else work.max
+            full_marks = (
+                self.maxima.get(kind, 0)
+                if kind and (work is unknown_work or not work.max)
+                else work.max
             )
-            doubt = work.doubt or (f"{other.path}: {other.doubt}" if other and other.doubt else "")
-            if earned is not None and earned >= most:
+            doubt = work.doubt or (
+                f"{unknown_work.path}: {unknown_work.doubt}"
+                if unknown_work and unknown_work.doubt
+                else ""
+            )
+            if earned is not None and earned >= full_marks:
                 doubt = ""  # An ungraded submission cannot be better than full marks.
-            earned = None if doubt else 0 if work is other and not earned else earned
+            earned = None if doubt else 0 if work is unknown_work and not earned else earned
             correction = corrections.get(kind) if kind else None
             if mark.who in self.decisions.unclear:
                 earned, correction, doubt = None, None, _UNCLEAR_CORRECTION
             source = work.path, kind if kind in works else None
             doubt = "" if correction else doubt
-            yield FinalGrade(kind, most, source, earned, doubt, correction, work.submissions)
+            yield FinalGrade(kind, full_marks, source, earned, doubt, correction, work.submissions)
 
     def pair_final_sets(
         self, graded: Iterable[GradedLogSet]

@@ -97,13 +97,16 @@ class PlatformTable(msgspec.Struct, frozen=True):
         if not self.changes:
             return [*self.remarks]
         has_both = len({*self.columns.values()}) > 1
-        each = (
-            f"{one.student}{f' in {one.column}' if has_both else ''} "
-            f"from {one.before} to {one.after}"
-            for one in self.changes
+        descriptions = (
+            f"{change.student}{f' in {change.column}' if has_both else ''} "
+            f"from {change.before} to {change.after}"
+            for change in self.changes
         )
         grades = pluralize(len(self.changes), "grade")
-        return [*self.remarks, f"This replaces {grades} in {self.platform}: {'; '.join(each)}."]
+        return [
+            *self.remarks,
+            f"This replaces {grades} in {self.platform}: {'; '.join(descriptions)}.",
+        ]
 
 
 def platform_tables(sheet: MarkSheet) -> list[PlatformTable]:
@@ -146,19 +149,19 @@ def check_importable(people: Iterable[Member], form: str, roster: Roster | None 
     instead of points.
     """
     _check_worksheet(roster if form == "moodle" else None)
-    if any(can_import(who, form) for who in people):
+    if any(can_import(person, form) for person in people):
         return
     platform = IMPORTERS[form]
-    cure = (
+    advice = (
         f"grade a download from {platform} that is not anonymous, or add its exported grades as "
         "the roster"
     )
     if roster and roster.platform == platform:
-        cure = "nobody who handed in is on the roster; is it that of this assignment and course?"
+        advice = "nobody who handed in is on the roster; is it that of this assignment and course?"
     elif roster:
         export = "the assignment's grading worksheet" if form == "moodle" else "its exported grades"
-        cure = f"the roster is not {platform}'s; take {export}, with all columns"
-    raise IntakeError(f"no student has an id of {platform}; {cure}")
+        advice = f"the roster is not {platform}'s; take {export}, with all columns"
+    raise IntakeError(f"no student has an id of {platform}; {advice}")
 
 
 def check_columns(choices: StaffChoices, roster: Roster | None) -> None:
@@ -191,9 +194,11 @@ def _chosen_column(asked: str, roster: Roster) -> str | None:
     if not roster.maxima:
         raise IntakeError("--column chooses among Canvas's columns; add its grades as the roster")
     for key_of in str, lambda title: _ID.sub("", title), lambda title: "".join(_ID.findall(title)):
-        fitting = [one for one in roster.maxima if plain_key(key_of(one)) == plain_key(asked)]
-        if len(fitting) == 1:
-            return fitting[0]
+        matches = [
+            heading for heading in roster.maxima if plain_key(key_of(heading)) == plain_key(asked)
+        ]
+        if len(matches) == 1:
+            return matches[0]
     if asked.casefold() == NEW_COLUMN:
         return None
     raise IntakeError(
@@ -216,7 +221,7 @@ class _Export:
     def __init__(self, sheet: MarkSheet, form: str) -> None:
         self._sheet, self._form, self._platform = sheet, form, IMPORTERS[form]
         self._roster = _roster_of(sheet.roster, form)
-        self._enrolled = {one.id: one for one in self._roster.students}
+        self._enrolled = {student.id: student for student in self._roster.students}
         self._columns = self._of_canvas() if form == "canvas" else self._of_moodle()
         self._titles = [*dict.fromkeys(self._columns.values())]
         self._maxima = {title: most for title in self._titles if (most := self._maximum(title))}
@@ -230,19 +235,19 @@ class _Export:
                 self._left_out[reason].append(who.name)
 
     def _of_canvas(self) -> dict[Assignment, str]:
-        kinds, asked = self._sheet.assignments, self._sheet.choices.titles
-        if None in asked and len(kinds) > 1:
+        kinds, chosen = self._sheet.assignments, self._sheet.choices.titles
+        if None in chosen and len(kinds) > 1:
             raise IntakeError("the class has both assignments; name one, as in --column mp2=TITLE")
         columns = {}
         for kind in kinds:
-            fitting = [title for title in self._roster.maxima if _is_title_of(kind, title)]
-            if title := asked.get(kind) or asked.get(None):
-                fitting = [*filter(None, [_chosen_column(title, self._roster)])]
-            if len(fitting) > 1:
+            matches = [title for title in self._roster.maxima if _is_title_of(kind, title)]
+            if title := chosen.get(kind) or chosen.get(None):
+                matches = [*filter(None, [_chosen_column(title, self._roster)])]
+            if len(matches) > 1:
                 raise IntakeError(
-                    f"{join_words(fitting)} may each be {kind.upper()}; choose one with --column"
+                    f"{join_words(matches)} may each be {kind.upper()}; choose one with --column"
                 )
-            columns[kind] = fitting[0] if fitting else kind.upper()
+            columns[kind] = matches[0] if matches else kind.upper()
         if len({*columns.values()}) < len(columns):
             raise IntakeError("both assignments would go into one column; choose two with --column")
         return columns
@@ -273,7 +278,7 @@ class _Export:
         return tidy(most) if most is not None and 0 < most < inf else None
 
     def _kinds(self, title: str) -> list[Assignment]:
-        return [kind for kind, own in self._columns.items() if own == title]
+        return [kind for kind, column in self._columns.items() if column == title]
 
     def _full_marks(self, kinds: Iterable[Assignment], grades: _Grades) -> int:
         return sum(
@@ -297,15 +302,15 @@ class _Export:
             if "excused" in decided:
                 return "they are excused"
             return f"they have handed in no {' or '.join(map(str.upper, self._columns))}"
-        most = self._maxima.get(self._titles[0], inf)
-        if self._form == "moodle" and float(cells[0]) > most:
-            return f"Moodle skips a grade above its maximum of {most}; correct it to full marks"
+        maximum = self._maxima.get(self._titles[0], inf)
+        if self._form == "moodle" and float(cells[0]) > maximum:
+            return f"Moodle skips a grade above its maximum of {maximum}; correct it to full marks"
         # Canvas deletes a grade if its cell is empty, so we repeat the roster's existing grade.
         before = [self._before(who, title) for title in self._titles]
-        whole = [new or old for new, old in zip(cells, before, strict=True)]
-        if None in whole:
+        merged = [new or old for new, old in zip(cells, before, strict=True)]
+        if None in merged:
             return "an empty cell would delete the other assignment's grade; choose one with --kind"
-        self._rows[who] = [cell or "" for cell in whole]
+        self._rows[who] = [cell or "" for cell in merged]
         return ""
 
     def _cell(self, who: Member, grades: _Grades, title: str) -> str:
@@ -323,14 +328,16 @@ class _Export:
         points = [final.points for final in finals if final.points is not None]
         if not finals or len(points) < len(finals):
             return EXCUSED if is_corrected and self._form == "canvas" else ""
-        total, ours = tidy(sum(points)), self._full_marks(kinds, grades)
-        theirs = self._maxima.get(title, ours)
-        cell = str(tidy(total * theirs / ours))
-        if is_corrected and theirs != ours:
-            self._scaled.append(f"{who.name} gets {cell} of {theirs} for {total} of {ours}")
-        if total > ours * _MAX_BONUS:
+        total, our_max = tidy(sum(points)), self._full_marks(kinds, grades)
+        platform_max = self._maxima.get(title, our_max)
+        cell = str(tidy(total * platform_max / our_max))
+        if is_corrected and platform_max != our_max:
+            self._scaled.append(
+                f"{who.name} gets {cell} of {platform_max} for {total} of {our_max}"
+            )
+        if total > our_max * _MAX_BONUS:
             self._warnings.append(
-                f"Warning: the correction gives {who.name} {total} of {ours} points. Check that "
+                f"Warning: the correction gives {who.name} {total} of {our_max} points. Check that "
                 "this is not a typing mistake."
             )
         return cell
@@ -393,33 +400,33 @@ class _Export:
         ]
 
     def _remarks_on_columns(self) -> Iterator[str]:
-        sheet, platform, theirs = self._sheet, self._platform, self._roster.maxima
+        sheet, platform, roster_maxima = self._sheet, self._platform, self._roster.maxima
         for title in self._titles:
             kinds = self._kinds(title)
-            ours = f"The points of {join_words(kind.upper() for kind in kinds)}"
+            lead = f"The points of {join_words(kind.upper() for kind in kinds)}"
             # A program in C++ has no tests for nodes, so it may have lower full marks.
             maxima = {self._full_marks(kinds, sheet.final_grades[who]) for who in self._rows}
             most = " or ".join(map(str, sorted(maxima or {self._full_marks(kinds, {})})))
             if worth := self._maxima.get(title):
                 scale = "" if str(worth) == most else f", scaled from {most} to {worth}"
-                yield f"{ours} go into {platform}'s column {title}, which is worth {worth}{scale}."
-            elif text := theirs.get(title):
-                yield f"{ours} go into {platform}'s column {title}, whose maximum is {shown(text)}."
-            elif title in theirs:
-                yield f"{ours} go into {platform}'s column {title}, whose maximum the roster lacks."
-            elif theirs:
+                yield f"{lead} go into {platform}'s column {title}, which is worth {worth}{scale}."
+            elif text := roster_maxima.get(title):
+                yield f"{lead} go into {platform}'s column {title}, whose maximum is {shown(text)}."
+            elif title in roster_maxima:
+                yield f"{lead} go into {platform}'s column {title}, whose maximum the roster lacks."
+            elif roster_maxima:
                 yield (
-                    f"{ours} go into a new column {title}, and Canvas will ask what that is. To "
+                    f"{lead} go into a new column {title}, and Canvas will ask what that is. To "
                     f"keep excused students and see what changes, choose with --column among "
-                    f"{'; '.join(theirs)}."
+                    f"{'; '.join(roster_maxima)}."
                 )
             else:
                 yield (
-                    f"{ours} go into the column {title}, over any grades and excuses there; with "
+                    f"{lead} go into the column {title}, over any grades and excuses there; with "
                     f"{platform}'s export as the roster, Ringscope scales the points, keeps "
                     "excuses and lists changes."
                 )
-            if not worth and theirs.get(title):
+            if not worth and roster_maxima.get(title):
                 yield f"They cannot be scaled to that maximum, so full marks are {most} points."
             elif not worth:
                 yield f"They are not scaled, so that column must be worth {most} points."

@@ -112,7 +112,7 @@ def write_prairielearn(sets: Sequence[GradedLogSet], out: TextIO, message: str) 
 
     A program that fails to build is reported as not gradable, so the student loses no attempt.
     """
-    whole = _whole(sets)
+    combined = _whole(sets)
     tests = [
         {
             "name": check.id,
@@ -121,12 +121,12 @@ def write_prairielearn(sets: Sequence[GradedLogSet], out: TextIO, message: str) 
             "max_points": check.max,
             "output": _details(check),
         }
-        for check in whole.checks
+        for check in combined.checks
     ]
     results: dict[str, object] = {
         "grader": "ringscope",
         "gradable": all(grade.sections for grade in sets) and not all(g.problem for g in sets),
-        "score": min(1.0, whole.total / (whole.max or 1)),
+        "score": min(1.0, combined.total / (combined.max or 1)),
         "message": message,
         "output": "\n".join(_notes(sets)),
         "tests": tests,
@@ -142,15 +142,17 @@ def write_github(sets: Sequence[GradedLogSet], out: TextIO) -> None:
     Text from a student appears only as the escaped message of a workflow command, so it cannot
     inject a command.
     """
-    whole = _whole(sets)
-    points = {"totalPoints": whole.total, "maxPoints": whole.max}
+    combined = _whole(sets)
+    points = {"totalPoints": combined.total, "maxPoints": combined.max}
     lost = [check for grade in sets if not grade.problem for check in grade.lost]
     annotations = [
         ("warning", "Ringscope", "\n".join(_notes(sets))),
-        *(("error", f"{one.id} ({one.points}/{one.max})", _details(one)) for one in lost),
+        *(("error", f"{check.id} ({check.points}/{check.max})", _details(check)) for check in lost),
     ]
     if all(grade.sections for grade in sets):
-        annotations.append(("notice", "Autograding complete", f"Points {whole.total}/{whole.max}"))
+        annotations.append(
+            ("notice", "Autograding complete", f"Points {combined.total}/{combined.max}")
+        )
         annotations.append(("notice", "Autograding report", msgspec.json.encode(points).decode()))
     for level, title, text in annotations:
         if message := text.replace("%", "%25").replace("\n", "%0A"):
@@ -165,7 +167,7 @@ def _whole(sets: Sequence[GradedLogSet]) -> Section:
 
 def _notes(sets: Sequence[GradedLogSet]) -> list[str]:
     notes = [note for grade in sets for note in grade.notes]
-    notes += (one.problem for one in sets if one.problem and one.problem not in one.notes)
+    notes += (grade.problem for grade in sets if grade.problem and grade.problem not in grade.notes)
     return list(map(escape_unprintable, notes))
 
 
