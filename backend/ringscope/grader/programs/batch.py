@@ -1,4 +1,14 @@
-"""Grades many submissions concurrently, each with several runs: pass, fail, or lucky."""
+"""Grade many submissions concurrently, with several runs of each scenario.
+
+The course's programs are seeded from the clock, so a single run can pass or fail by chance. For
+each submission, `Batch` takes these steps:
+
+1. Copy the files into a sandbox. If the results for the same files are cached, use those.
+2. Build the program, or load the Python node.
+3. Run all scenarios several times, and grade the log of each run.
+4. If a C++ program crashed, rebuild it with sanitizers to find the line.
+5. If a C++ store lost points and the staff provided an MP1, repeat all steps with that MP1.
+"""
 
 import hashlib
 import queue
@@ -87,15 +97,16 @@ from ringscope.output import replace_file, writing_log
 from ringscope.phrasing import blank_unprintable
 from ringscope.system import missing_posix
 
-#: Factors for time limits: from processor time to wall-clock time, and from a run to a build.
+#: The ratio of the wall-clock limit to the CPU limit, and of a build's time limits to a run's.
 WALL_FACTOR, BUILD_FACTOR = 3, 10
-#: Lower bounds for the limits of a build: memory in megabytes, and processes.
+#: The minimum limits of a build: its memory in megabytes, and its number of processes.
 BUILD_MEMORY, BUILD_PROCESSES = 2048, 128
-#: Disk space for the files of a build, and for those of a run beside its output, in megabytes.
+#: The disk space in megabytes for a build, and for a run in addition to its output.
 BUILD_SPACE, RUN_SPACE = 1024, 64
-#: The remaining runs of a scenario are skipped after this number of stopped ones.
+#: After this many runs of a scenario have exceeded a limit, its remaining runs are skipped.
 MAX_STOPPED = 2
-#: Made here, since msgspec crashes if two threads decode a class for the first time at once.
+#: The decoder is created at import, because msgspec crashes if two threads decode a class for the
+#: first time simultaneously.
 _decode_results = msgspec.json.Decoder(list[ProgramResults]).decode
 _LACKS: Mapping[Assignment, str] = {
     "mp1": "the assignment is MP1, and the node does not set self.members",
@@ -104,17 +115,21 @@ _LACKS: Mapping[Assignment, str] = {
 
 
 class BatchOptions(NamedTuple):
-    """How to grade submissions.
+    """The settings for grading a batch of submissions.
 
-    kind: the assignment, None: decided by the files of each submission.
-    runs: number of runs for each scenario.
-    skeleton: folder with the assignment's original files, which the submissions replace; or None.
-    keep: folder for the log with the fewest points of each scenario; or None.
-    results: folder that remembers the results, so that only changed submissions run; or None.
-    logs: folder for the logs of all runs, see `log_path`; or None.
-    all_runs: False: leave out the runs that cannot change the points.
-    secrets: further files and folders that programs must not see.
-    staff_mp1: folder or archive with the MP1 on which a store that loses points runs again.
+    Attributes:
+        kind: The assignment, or None to infer it from the files of each submission.
+        runs: The number of runs of each scenario.
+        skeleton: The folder with the assignment's original files, to which each student's files are
+            added.
+        keep: A folder in which to save the log with the fewest points of each scenario.
+        counted: Which of the runs determines the points.
+        results: A folder in which to cache results, so that only changed submissions run again.
+        logs: A folder in which to save the logs of all runs, at the paths that `log_path` returns.
+        all_runs: If false, runs that cannot change the points are skipped.
+        secrets: Additional files and folders to hide from the programs.
+        staff_mp1: A folder or archive with the staff's MP1. A store that loses points is graded
+            again on this MP1.
     """
 
     kind: Assignment | None
@@ -134,7 +149,7 @@ class BatchOptions(NamedTuple):
 
     @property
     def maxima(self) -> Mapping[Assignment, int]:
-        """The full marks of each assignment."""
+        """The maximum points of each assignment."""
         return compute_maxima(self.edition, self.tests)
 
     @classmethod
@@ -150,7 +165,14 @@ class BatchOptions(NamedTuple):
         output: int = 64,
         processes: int = 32,
     ) -> "BatchOptions":
-        """Return options with limits for runs, sizes in megabytes; those for builds are higher."""
+        """Return options with the given limits for runs, and with higher limits for builds.
+
+        Args:
+            seconds: The CPU time of a run.
+            memory: The memory of each process in megabytes, or 0 for no limit.
+            output: The size of each output file in megabytes.
+            processes: The number of processes that may exist at the same time.
+        """
         run = SandboxLimits(
             cpu=seconds,
             wall=WALL_FACTOR * seconds,
@@ -171,28 +193,36 @@ class BatchOptions(NamedTuple):
 
 
 def log_path(logs: Path, submission: str, scenario: str, run: int) -> Path:
-    """Return the place of the log of a run, counted from 1, in `BatchOptions.logs`."""
+    """Return the path in the folder `logs` at which the log of a run is saved.
+
+    `submission` is the name of the submission, and `run` counts from 1.
+    """
     return logs / hashlib.sha256(submission.encode()).hexdigest() / f"{scenario}-{run}.log"
 
 
 def wait_for_next_second(scenario: str) -> None:
-    """Sleep until the clock shows another second, so that a program gets another seed.
+    """Sleep until the next second begins, so that a program seeded from the clock gets a new seed.
 
-    It takes 20 ms more, since a system's clock for seconds may lag behind its precise one.
+    This sleeps an extra 20 ms, because the system's coarse clock may lag behind its precise one.
     """
     now = time.time()
     time.sleep(int(now) + 1.02 - now)
 
 
 class Batch:
-    """Grades submissions, with at most `jobs` commands at a time.
+    """Builds, runs and grades submissions, with at most `jobs` commands running at a time.
 
-    Programs take their seed from the clock, in seconds.  So `wait`, called with the name of a
-    scenario, must return in a new second before its next run; meanwhile, other scenarios run.
-    A submission whose command may have failed through the machine is graded once more, alone.  If
-    the machine cannot go on, `GraderError` is raised, and no grade that this may change is kept.
-    bubblewrap: see `Sandboxes`.
-    unchanged: the names of the submissions whose remembered results were used.
+    If a command may have failed because of the machine, its submission is graded once more, with no
+    other command running. If the machine cannot continue, `GraderError` is raised, and no grade
+    that could be affected is kept.
+
+    Args:
+        bubblewrap: Whether to isolate programs with bubblewrap. None means to use it if it works.
+        wait: Called with a scenario's name between two of its runs, while other scenarios go on. It
+            must wait for a new second, because programs take their seed from the clock.
+
+    Attributes:
+        unchanged: The names of the submissions whose cached results were used.
     """
 
     def __init__(
@@ -210,8 +240,8 @@ class Batch:
         self._staff_mp1 = read_staff_mp1(options.staff_mp1)
         check_assignment(options.kind, options.maxima, self._skeleton)
         self.unchanged: list[str] = []
-        self._recalled: set[Path] = set()  # the folders of submissions with remembered results
-        self._played: set[Path] = set()  # and of those whose programs have run
+        self._recalled: set[Path] = set()  # The folders of the submissions with cached results.
+        self._played: set[Path] = set()  # The folders of the submissions whose programs ran.
         self._python: list[str] = []
         self._python_lock = Lock()
         self.base = Path(tempfile.mkdtemp(prefix="ringscope-"))
@@ -230,18 +260,19 @@ class Batch:
         self.is_isolated = self._sandboxes.bubblewrap
         self._objects = ObjectCache(self.base / "objects")
         self._sanitized = ObjectCache(self.base / "sanitized")
-        self._slots: queue.Queue[int] = queue.Queue()  # each running command has one
+        self._slots: queue.Queue[int] = queue.Queue()  # Each running command holds a slot.
         for slot in range(jobs):
             self._slots.put(slot)
-        self._gathering = Lock()  # held while a command waits for all slots
-        self._doubts: dict[Path, list[str]] = {}  # of the submissions that are graded again
+        self._gathering = Lock()  # Held while a command waits for its slots.
+        # For each submission in its second attempt, the signs that the machine disturbed it again.
+        self._doubts: dict[Path, list[str]] = {}
         self._error: GraderError | None = None
 
     def grades(self) -> Generator[ProgramGrade, None, None]:
         """Yield the grades in the order of the submissions, each as soon as it is known.
 
-        A node that solves both assignments has two.  Before the first, `IntakeError` is raised if
-        the skeleton or the staff's MP1 cannot work.
+        A Python node that solves both assignments gets two grades. If the skeleton or the staff's
+        MP1 is unusable, `IntakeError` is raised before the first grade.
         """
         try:
             check_staff_files(self._submissions, self._skeleton, self._staff_mp1, self._try_files)
@@ -258,7 +289,10 @@ class Batch:
             remove(self.base)
 
     def _try_files(self, files: Files, should_run: bool) -> tuple[Build, tuple[str, ...]]:
-        """Build files of the staff; return the build, and what one run of it has printed."""
+        """Build files provided by the staff, and run the program once if `should_run` is true.
+
+        Returns the result of the build, and the last lines that the run printed.
+        """
         folder, options = self.base / "staff", self._options
         write_files(files, work := new_sandbox(folder / "build"))
         folder.chmod(0o711)
@@ -313,7 +347,12 @@ class Batch:
         ]
 
     def _attempt(self, submission: Submission, folder: Path) -> list[ProgramResults]:
-        """Raises `DisturbedError` the first time, and `GraderError`."""
+        """Build and run a submission once. Unreadable files give a result without points.
+
+        Raises:
+            DisturbedError: This is the first attempt, and the machine may have caused a failure.
+            GraderError: The machine cannot continue grading.
+        """
         try:
             return self._results(submission, folder)
         except IntakeError as error:
@@ -333,6 +372,7 @@ class Batch:
         return [replace(self._unbuilt(submission, Build(False, reason, (), 0.0)), doubt=doubt)]
 
     def _doubt(self, folder: Path, why: str) -> None:
+        """Raise `DisturbedError` in a submission's first attempt, or record `why` in its second."""
         if folder not in self._doubts:
             raise DisturbedError(why)
         self._doubts[folder].append(why)
@@ -352,7 +392,7 @@ class Batch:
     def _results_with(
         self, files: Files, submission: Submission, folder: Path
     ) -> list[ProgramResults]:
-        """Return the remembered results of a submission with these files, or else new ones."""
+        """Return the cached results for these files, or else build and run them."""
         work = new_sandbox(folder / "build")
         folder.chmod(0o711)
         write_files(files, work)
@@ -370,7 +410,8 @@ class Batch:
             found = [self._try_program(submission, files, folder)]
         if any(one.runs for one in found):
             self._played.add(folder)
-        # What did not build may build on a mended machine, and trying costs little.
+        # Failed builds are not cached. They may succeed once the machine is fixed, and trying again
+        # is cheap.
         is_certain = all(one.build.built for one in found) and not self._doubts.get(folder)
         if stored and is_certain and not self._sandboxes.stopped:
             with suppress(FileNotFoundError, PermissionError):
@@ -378,14 +419,15 @@ class Batch:
         return found
 
     def _key(self, submission: Submission, work: Path) -> str:
-        """Return a hash of all that the results depend on, except for chance."""
+        """Return the cache key: a hash of the files, options and tools that affect the results."""
         options = self._options
         rules = __version__, options.runs, options.limits, options.edition, options.tests
         compiler = None if submission.is_node else self._compiler
         tools = compiler and (compiler, compiler.flags)
         inputs = rules, tools, submission.student[:2], submission.kind
         digest = hashlib.sha256(repr(inputs).encode())
-        if submission.is_node and len(submission.files) > 1:  # two nodes may have the same files
+        # Two nodes may have the same files, so the name of the main file is hashed too.
+        if submission.is_node and len(submission.files) > 1:
             digest.update(next(iter(submission.files)).encode(errors="surrogateescape"))
         for path in sorted(filter(Path.is_file, work.rglob("*"))):
             digest.update(repr((path.relative_to(work), path.stat().st_size)).encode())
@@ -441,7 +483,7 @@ class Batch:
             if not built.built:
                 self._check_python(folder / "python", run)
         if built.built and submission.kind and submission.kind not in kinds:
-            # Else the built-in protocol would earn the points.
+            # Otherwise the student would get the points of the built-in protocol.
             built = Build(False, _LACKS[submission.kind], (), built.seconds)
         if not built.built:
             return [self._unbuilt(submission, built)]
@@ -451,7 +493,7 @@ class Batch:
         return [ProgramResults(kind, built, runs, skipped=skipped) for kind, runs, skipped in tried]
 
     def _check_python(self, sandbox: Path, run: Runner) -> None:
-        """Raise `GraderError` if no node at all could be loaded."""
+        """Raise `GraderError` if Python does not start in the sandbox even without a node."""
         new_sandbox(sandbox)
         printed = sandbox.with_suffix(".txt")
         outcome = run(self._python, sandbox, self._options.limits, printed)
@@ -463,7 +505,7 @@ class Batch:
         why = defects.A_PROGRAM, "the program was not built", [built.error or built.reason]
         sections = [test.without_points(*why) for test in self._tests(submission)]
         checks = [check for section in sections for check in section.checks]
-        # Work for an assignment without tests is no better than other files, and earns nothing.
+        # A solution for an assignment without tests earns nothing, like any unrelated files.
         maxima, kind = self._options.maxima, submission.kind
         kind = kind if kind and maxima[kind] else None
         most = maxima[kind] if kind else max(maxima.values())
@@ -474,7 +516,7 @@ class Batch:
         return program_tests(submission.kind, submission.is_node, options.edition, options.tests)
 
     def _run_tests(self, submission: Submission, folder: Path) -> tuple[Runs, int]:
-        """Run all scenarios in rounds; return the runs, and the number of rounds left out."""
+        """Run each scenario once per round. Return the runs and the number of skipped rounds."""
         tests, left = self._tests(submission), self._options.runs
         if not tests:
             raise IncompleteError("the course has no test for this kind of program")
@@ -494,7 +536,10 @@ class Batch:
     def _run_again(
         self, submission: Submission, folder: Path, test: ProgramTest, done: list[ProgramRun]
     ) -> None:
-        """Add a run of a scenario to `done`, unless `MAX_STOPPED` of them exceeded a limit."""
+        """Run a scenario once more, and append the result to `done`.
+
+        This does nothing if `MAX_STOPPED` runs in `done` have exceeded a limit.
+        """
         if sum(one.stopped for one in done) >= MAX_STOPPED:
             return
         options, name, number = self._options, test.scenario.name, len(done) + 1
@@ -519,9 +564,10 @@ class Batch:
 
     @contextmanager
     def _runner(self, folder: Path | None) -> Iterator[Runner]:
-        """Wait for a free slot; yield a function that runs a command in it.
+        """Wait for a free slot, and yield a function that runs commands in that slot.
 
-        folder: of the submission, if the command decides points.  Its second attempt has all slots.
+        `folder` is the submission's folder, or None if the commands do not affect its points. A
+        submission's second attempt takes all slots, so that no other command can disturb it.
         """
         with self._gathering:
             slots = [self._slots.get() for _ in range(self._jobs if folder in self._doubts else 1)]
@@ -540,14 +586,19 @@ class Batch:
         limits: SandboxLimits,
         printed: Path,
     ) -> CommandResult:
-        """Run a command; raises `DisturbedError` and `GraderError`."""
+        """Run a command in a sandbox, and check whether the machine may have made it fail.
+
+        Raises `DisturbedError` to request a second attempt, or `GraderError` to stop grading.
+        """
         outcome = self._sandboxes.run(command, sandbox, limits, printed, slot)
         self._check_room()
         if folder is None or outcome.stopped or not outcome.code:
             return outcome
         said, is_again = printed.read_text("utf-8", "replace"), folder in self._doubts
         why = symptom_of(outcome.code, said) if outcome.started else NOT_STARTED
-        if why == NO_ROOM:  # a compiler removes what it has written, so there is room again
+        # A compiler deletes its partial output, so the disk may no longer look full. Check that
+        # there is space for the whole command.
+        if why == NO_ROOM:
             self._check_room(limits.space)
         if why == NOT_STARTED and is_again:
             raise GraderError(f"the sandbox does not start any more: {blank_unprintable(said)}")
@@ -559,7 +610,7 @@ class Batch:
         try:
             check_room(self.base, needed)
         except GraderError as error:
-            self._give_up(error)  # at once: the logs of others may be cut off, too
+            self._give_up(error)  # Stop all commands now, because their logs may be truncated too.
             raise
 
     def _give_up(self, error: GraderError) -> None:

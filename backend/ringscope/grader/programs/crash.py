@@ -1,9 +1,13 @@
-"""Finds the line of a student's code at which a program crashes, by a build with sanitizers.
+"""Find the line at which a student's program crashes, by rebuilding it with AddressSanitizer.
 
-The course's framework, and many solutions with full marks, have memory errors that do no harm.  So
-the program runs on after an error.  The sanitizer's padding may also absorb the error that crashed
-the first build, so errors before the crash are named too, but only as possible causes.  A
-second run that crashes at another time than the graded ones has another cause, and does not count.
+Three things make this harder than reading the sanitizer's first report:
+
+- The course's framework and many correct solutions have harmless memory errors. So we let the
+  program continue after an error.
+- The sanitizer's padding may absorb the error that crashed the normal build. So earlier errors are
+  reported too, but only as possible causes.
+- If the sanitized run crashes at a different tick than the graded runs, that crash has another
+  cause and is ignored.
 """
 
 import re
@@ -24,11 +28,12 @@ from ringscope.nodes.cpp.text import FRAMEWORK
 from ringscope.phrasing import blank_unprintable
 from ringscope.scenario import ScenarioError
 
-#: The most characters that are quoted of a line, and that are read of what the program prints.
+#: The maximum length of a quoted source line, and of the end of the error output that is read.
 _QUOTED, _LAST_WORDS = 160, 2000
-#: The most memory errors that are named.
+#: The maximum number of memory errors in a report.
 MAX_ERRORS = 3
-#: Ticks by which a crash may move with the seed; the steps of the course's tests are 25 apart.
+#: Crashes at most this many ticks apart count as the same crash, since the tick varies with the
+#: seed. The steps of the course's tests are 25 ticks apart.
 _SAME_TIME = 10
 
 SANITIZERS = "-w -g1 -O0 -fsanitize-recover=address -fsanitize=address"
@@ -37,11 +42,12 @@ _OPTIONS = (
     ":detect_leaks=0:alloc_dealloc_mismatch=0:new_delete_type_mismatch=0:quarantine_size_mb=64"
     ":print_legend=0:stack_trace_format='@%s@%l@%f'"
 )
-#: More options for each run of a scenario, until one finds something; a crash may need a seed.
-#: The sanitizer does not see `++it` after `map.erase(it)`, which runs in the library.  It crashes
-#: if freed memory is overwritten, but so do harmless errors, so the first run is without that.
+#: Extra sanitizer options for each attempt. A scenario is repeated until an attempt finds
+#: something, because a crash may depend on the seed. The sanitizer misses `++it` after
+#: `map.erase(it)`, which runs inside the library. Overwriting freed memory makes that bug crash,
+#: but it also makes harmless errors crash, so the first attempt does not use it.
 _ATTEMPTS = ("", *[":max_free_fill_size=256"] * 2)
-#: Prints the program's last words, and then the reports.
+#: A script that runs the program, and prints the end of its stderr and the sanitizer's reports.
 _RUN = f"""rm -f ../tmp/report.* dbg.log
 ASAN_OPTIONS=$2 UBSAN_OPTIONS=$2 ./{PROGRAM} "$1" 2>&1 >/dev/null | tail -c {_LAST_WORDS}
 echo; cat ../tmp/report.* | grep -v '^@/usr/' | cut -c -300
@@ -49,7 +55,7 @@ echo; cat ../tmp/report.* | grep -v '^@/usr/' | cut -c -300
 
 _REPORT = re.compile(r"ERROR: AddressSanitizer: (?:attempting )?|runtime error: ")
 _FRAME = re.compile(r"^@([^@\n]+)@(\d{1,9})@([^(\[\n]*)", re.MULTILINE)
-#: By the beginning of a report: what a line does that ends the program.
+#: The errors that end the program. Each maps a pattern for the report's start to a description.
 _FATAL = {
     "SEGV.*_Rb_tree_increment": "advances an invalid iterator, such as that of an erased element",
     "SEGV.*zero page": "uses a null pointer, or an element of an empty container",
@@ -60,7 +66,7 @@ _FATAL = {
     "requested allocation|allocator is out": "asks for more memory than there is",
     "ABRT": "aborts the program",
 }
-#: The same for errors that damage memory, so that a program without sanitizers crashes later.
+#: The same for errors that corrupt memory, so that a normal build crashes some time later.
 _DAMAGING = {
     "double-free": "frees memory that was already freed",
     "free on address": "frees memory that did not come from malloc or new",
@@ -71,9 +77,12 @@ _DAMAGING = {
 
 
 class FaultyLine(NamedTuple):
-    """A line of the student's code.  `source`: its text; `error`: what it does, in words.
+    """A line of the student's code at which a sanitizer reported an error.
 
-    freed_at: as `file:line`, where the student's code had freed the memory; else "".
+    Attributes:
+        source: The text of the line.
+        error: What the line does wrong, such as "uses memory that was already freed".
+        freed_at: The `file:line` at which the student's code freed the memory, or "".
     """
 
     file: str
@@ -93,21 +102,34 @@ class FaultyLine(NamedTuple):
 
 
 class CrashReport(NamedTuple):
-    """The line at which the second run ended, if any, and those that damaged memory before."""
+    """What a run with sanitizers found in the student's code.
+
+    Attributes:
+        fatal: The line at which the run crashed, or None.
+        damaging: The lines that corrupted memory before that.
+    """
 
     fatal: FaultyLine | None
     damaging: Sequence[FaultyLine]
 
     def believed(self, tick: int, crashes: Sequence[int]) -> "CrashReport | None":
-        """Return what it tells of runs whose logs end at `crashes`, if its own ends at `tick`."""
+        """Return the part of this report that applies to the graded runs, or None if none does.
+
+        If the sanitized run crashed at a different time than all graded runs, its crash has another
+        cause. Its memory errors still apply if it ran further than one of the graded runs.
+
+        Args:
+            tick: The last tick in the log of the sanitized run.
+            crashes: The last tick of each graded run that crashed.
+        """
         if self.fatal is None or any(abs(tick - one) <= _SAME_TIME for one in crashes):
             return self
-        has_passed = tick > min(crashes)  # so it has seen what damaged the graded runs
+        has_passed = tick > min(crashes)  # If so, it ran the code that made a graded run crash.
         return CrashReport(None, self.damaging) if has_passed and self.damaging else None
 
     @property
     def text(self) -> str:
-        """The sentences for the student."""
+        """The report as sentences for the student."""
         errors = "memory errors that may cause the crash. " + " ".join(map(str, self.damaging))
         if self.fatal is None:
             return f"A second run, with sanitizers, found {errors}"
@@ -126,19 +148,25 @@ def find_crash(
     compiler: Compiler | None = None,
     lent: Sequence[str] = (),
 ) -> dict[str, CrashReport]:
-    """Build `sources` again in the new folder `sandbox`; return where each scenario crashes.
+    """Rebuild `sources` with sanitizers in the new folder `sandbox`, and locate the crashes.
 
-    confs: names of files in `testcases`, without `.conf`, each with the last ticks of its runs
-    that crashed.  One is left out if no line of the student is found: the build may fail, and a
-    crash may depend on the seed.
-    objects: a cache for such builds only.  compiler: None for that of the live peers.
-    lent: files that are not the student's.
+    Args:
+        confs: For each scenario that crashed, the last ticks of its crashed runs. The keys are the
+            names of files in `testcases`, without `.conf`.
+        objects: An object cache that is used only for builds with sanitizers.
+        compiler: The compiler, or None for the one that Ringscope uses for live C++ runs.
+        lent: The files that are not the student's, and must not be quoted.
+
+    Returns:
+        A report for each scenario in which a line of the student's code was found. Others are
+        omitted, because the build may fail and a crash may depend on the seed.
     """
     found: dict[str, CrashReport] = {}
     with suppress(OSError, IntakeError, ScenarioError):
         work, printed = new_sandbox(sandbox), sandbox.with_suffix(".txt")
         copy_tree(sources, work, (".o",))
-        code = _own_code(work, lent)  # before a Makefile can replace files with links
+        # Read the code now, before a Makefile can replace the files with links.
+        code = _own_code(work, lent)
         sanitizing = with_compiler(run, compiler or find_compiler(), SANITIZERS)
         if not build(sandbox, sanitizing, build_limits, objects).built:
             return {}
@@ -172,9 +200,9 @@ def _own_code(work: Path, lent: Sequence[str]) -> dict[str, bytes]:
 
 
 def read_crash(output: str, code: Mapping[str, bytes]) -> CrashReport | None:
-    """Return the student's lines in the sanitizers' reports, None if there are none.
+    """Find the lines of the student's code in the sanitizer's `output`.
 
-    code: the student's files by name.
+    `code` has the contents of the student's files by name. Returns None if no line is found.
     """
     last_words, *reports = _REPORT.split(output)
     lines = {name: text.splitlines() for name, text in code.items()}
@@ -191,7 +219,7 @@ def read_crash(output: str, code: Mapping[str, bytes]) -> CrashReport | None:
 def _faulty_lines(
     reports: Sequence[str], errors: Mapping[str, str], code: Mapping[str, Sequence[bytes]]
 ) -> Iterator[FaultyLine]:
-    """Yield the student's line in each report of one of these errors."""
+    """Yield the line of the student's code for each report that matches one of `errors`."""
     for report in reports:
         stack, _, origin = report.partition("\n\n")
         error = next((errors[kind] for kind in errors if re.match(kind, stack, re.DOTALL)), "")

@@ -15,7 +15,7 @@ from ringscope.course.report import Cause, Check, Section
 from ringscope.grader.causes import defects
 from ringscope.nodes.cpp.wire import MAX_SENT
 
-#: The file of a run with ten peers has about 100,000 bytes.
+#: How many bytes of `msgcount.log` are read. A run with ten peers writes about 100,000.
 _MAX_BYTES = 1 << 20
 _PEER = re.compile(rb"(?m)^node +\d+ +(?=\()")
 _SENT_AND_RECEIVED = re.compile(rb"\( *(\d{1,9}), *(\d{1,9})\)")
@@ -42,7 +42,7 @@ def find_full_tick(counts: BinaryIO) -> int | None:
 
 
 def full_network_cause(tick: int, details: str = "") -> Cause:
-    """Return the cause for a network that is full from `tick` on."""
+    """Return the advice for a run in which the course's network is full from `tick` on."""
     finding = (
         "The course's network keeps every message to a failed peer or an unknown address. From "
         f"about tick {tick} on it refuses all messages, also those to live peers, because it holds "
@@ -53,7 +53,7 @@ def full_network_cause(tick: int, details: str = "") -> Cause:
 
 
 def blame_full_network(section: Section, before: Section, tick: int) -> Section:
-    """Return `section` with the full network as the cause of the points that it has cost.
+    """Return a copy of `section` that blames the full network for the checks that it made fail.
 
     Args:
         section: The checks of the whole log.

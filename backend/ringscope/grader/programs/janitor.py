@@ -1,7 +1,7 @@
-"""Ends the programs of a grader and removes its folder, also if the grader is killed.
+"""Kill the grader's running programs and delete its folder, even if the grader itself is killed.
 
-A killed process cannot do that itself, so this file also runs as a process beside it, which acts
-when the pipe between them closes.  It imports only the standard library, to start at once.
+A killed process cannot clean up. So this file also runs as a separate process, which cleans up when
+the pipe from the grader closes. It imports only the standard library, so that it starts quickly.
 """
 
 import os
@@ -15,7 +15,10 @@ from pathlib import Path
 
 
 class Janitor:
-    """Watches over `folder`, and over the commands that it is told of, until it is closed."""
+    """A helper process that cleans up when `close` is called or the grader dies.
+
+    It kills the process groups that were reported as running, and then deletes `folder`.
+    """
 
     def __init__(self, folder: Path) -> None:
         command = [sys.executable, "-I", "-S", __file__, str(folder)]
@@ -24,22 +27,25 @@ class Janitor:
             stdin=subprocess.PIPE,
             stdout=subprocess.DEVNULL,
             bufsize=0,
-            start_new_session=True,  # Ctrl-C is meant for the grader
+            start_new_session=True,  # Ctrl-C must reach only the grader.
         )
         self.close = weakref.finalize(self, self._process.communicate)
 
     def tell(self, runs: bool, group: int, user: int | None) -> None:
-        """Say whether a process group runs.  `user`: whose processes all belong to it."""
+        """Report that the process group `group` has started (`runs` is true) or ended.
+
+        If `user` is given, all processes of that user id are killed together with the group.
+        """
         assert self._process.stdin is not None
         with suppress(BrokenPipeError, ValueError):
             self._process.stdin.write(f"{runs:d} {group} {user or 0}\n".encode())
 
 
 def kill(group: int, user: int | None = None) -> None:
-    """Kill a process group, and all processes of `user`, which may have left the group.
+    """Kill a process group, and all processes of `user`, since some may have left the group.
 
-    Under bubblewrap the group is enough.  Safe if it has already ended: the kernel assigns ids in
-    turn, so its id is still free.
+    Under bubblewrap, killing the group is sufficient. It is safe to call this for a group that has
+    just ended, because the kernel assigns ids in sequence and does not reuse this one yet.
     """
     with suppress(ProcessLookupError, PermissionError):
         os.killpg(group, signal.SIGKILL)
@@ -52,7 +58,7 @@ def remove(folder: Path) -> None:
     with suppress(OSError):
         folder.chmod(0o700)
     for place, folders, _ in os.walk(folder):
-        for name in folders:  # before the walk comes to them
+        for name in folders:  # Restore the permissions before the walk enters them.
             path = Path(place, name)
             with suppress(OSError):
                 if not path.is_symlink():

@@ -1,4 +1,4 @@
-"""Tells the faults of the grader's machine from those of a program; only the latter cost points."""
+"""Detect failures that the grader's machine has caused, so that they cost the student no points."""
 
 import os
 import re
@@ -8,7 +8,7 @@ from pathlib import Path
 
 from ringscope.nodes.cpp.machine import KILLED, fault_of_machine
 
-#: With less room than this, in bytes, a program's log may be cut off without a word.
+#: The minimum free disk space in bytes. With less, a program's log may be silently truncated.
 MIN_ROOM = 4 << 20
 _MIN_FILES = 100
 NOT_STARTED = "its sandbox did not start"
@@ -19,19 +19,20 @@ _NO_COMPILER = re.compile(
 
 
 class GraderError(Exception):
-    """This machine cannot go on grading; the message says why, and what to do."""
+    """This machine cannot continue grading. The message gives the reason and a suggested fix."""
 
 
 class DisturbedError(Exception):
-    """A command failed in a way that may not be the fault of the submission."""
+    """A command failed, and the machine may have caused the failure rather than the submission."""
 
 
 def check_room(folder: Path, needed: int = MIN_ROOM) -> None:
-    """Raise `GraderError` unless `needed` bytes are free in `folder`."""
+    """Raise `GraderError` unless the disk of `folder` has `needed` bytes and some inodes free."""
     disk = os.statvfs(folder)
     has_room = disk.f_bavail * disk.f_frsize >= needed or not disk.f_blocks
     try:
-        with tempfile.TemporaryFile(dir=folder, buffering=0) as probe:  # a quota shows only so
+        # An exceeded quota can only be detected by writing.
+        with tempfile.TemporaryFile(dir=folder, buffering=0) as probe:
             probe.write(bytes(disk.f_frsize))
     except OSError:
         has_room = False
@@ -43,9 +44,10 @@ def check_room(folder: Path, needed: int = MIN_ROOM) -> None:
 
 
 def symptom_of(code: int, printed: str) -> str:
-    """Return why the machine may be to blame for a failed command, or "".
+    """Return a reason to blame the machine for a failed command, or "" if there is none.
 
-    Raises `GraderError` if it lacks the course's compiler.
+    `code` is the command's exit code, and `printed` is its output. Raises `GraderError` if the
+    command failed because g++ is not installed.
     """
     if fault_of_machine(code):
         return KILLED

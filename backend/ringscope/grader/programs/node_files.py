@@ -1,4 +1,4 @@
-"""The nodes in Python among the files of a class, and the files of each; none is executed."""
+"""Find students' Python nodes and the files that they need, without executing any code."""
 
 import re
 from collections import Counter, defaultdict
@@ -21,14 +21,16 @@ _TEST = re.compile(r"(test_.*|.*_test|tests?|conftest)\.py")
 
 
 class NodeFiles:
-    """The nodes among the `paths` of a tree.
+    """Finds the files among `paths` in `tree` that define a Python node.
 
-    mains: their files, but for those that only have the base class of another.
+    Attributes:
+        mains: The files with a node to grade. A file that only provides the base class of another
+            node is excluded.
     """
 
     def __init__(self, tree: FileTree, paths: Sequence[str]) -> None:
         self._tree, self._paths, self._text = tree, paths, cache(self._read)
-        self._names: dict[str, set[str]] = defaultdict(set)  # by folder
+        self._names: dict[str, set[str]] = defaultdict(set)  # The entries of each folder.
         self._with_c = {up for path in paths if path.endswith(_OF_C) for up in upwards(path)}
         for path in paths:
             for one in filter(None, upwards(path)):
@@ -44,18 +46,18 @@ class NodeFiles:
         self._with_nodes = {up for path in self.mains for up in upwards(path)}
 
     def is_only_python(self, folder: str) -> bool:
-        """Return whether a folder has a node, and nothing that a Makefile could compile."""
+        """Return whether `folder` contains a Python node and no C or C++ source files."""
         return folder in self._with_nodes and folder not in self._with_c
 
     def likely_kind(self, main: str) -> Assignment:
-        """Return the assignment that a node seems to be for; loading it shows the truth."""
+        """Guess the assignment of the node in `main`: MP2 if it defines `read`, otherwise MP1."""
         is_store = any("def read(" in self._text(path) for path in self._lineages[main])
         return "mp2" if is_store else "mp1"
 
     def files(self, main: str, home: str) -> dict[str, UserFile]:
-        """Return the files of a node, its own first.
+        """Return the files that the node in `main` needs, by relative path, with `main` first.
 
-        home: the student's folder, or `main` itself if classmates have their files beside it.
+        `home` is the student's folder, or `main` itself if several students share the folder.
         """
         modules = self._outline(main, parent_of(main) if home == main else home).modules
         paths = [*modules]
@@ -63,19 +65,22 @@ class NodeFiles:
             own = (path for path in self._paths if home in upwards(path))
             paths += [path for path in own if self._tree.files[path].size <= MAX_SOURCE]
         top = commonpath([*map(parent_of, paths)])
-        if f"{top}/__init__.py" in paths:  # imports may use the name of the package
+        if f"{top}/__init__.py" in paths:  # Imports may use the name of the package.
             top = parent_of(top)
         return {path[len(top) :].lstrip("/"): self._tree.files[path] for path in paths}
 
     def notes(self, main: str) -> list[str]:
-        """Return which other nodes are not graded apart from this one."""
+        """Return a note that lists the base-class files of `main` that are not graded separately.
+
+        The list is empty if there are no such files.
+        """
         bases = [basename(path) for path in self._lineages[main] if path not in self.mains]
         if not bases:
             return []
         return [f"{basename(main)} is graded, with what it inherits from {join_words(bases)}."]
 
     def _bases(self) -> set[str]:
-        """Return the files from which another node of the same student derives."""
+        """Return the files that define a base class of another node of the same student."""
         pairs = [(main, base) for main, (_, *bases) in self._lineages.items() for base in bases]
         bases = {base for _, base in pairs}
         derived = [path for path in self._lineages if path not in bases]
@@ -88,11 +93,11 @@ class NodeFiles:
         }
 
     def _student_of(self, path: str) -> str:
-        """Return the folder of the student, if a platform knows it, else the root."""
+        """Return the student's folder that contains `path` in a platform's download, or else ""."""
         return next((up for up in upwards(path) if up in self._tree.students), "")
 
     def _outline(self, main: str, home: str) -> Outline:
-        """Return the imports of a file, of which none leads out of `home`."""
+        """Analyse the file `main` and its imports, following no import that leads out of `home`."""
         towards = {parent_of(up): {basename(up)} for up in upwards(home) if up}
 
         def listing(folder: str) -> set[str]:

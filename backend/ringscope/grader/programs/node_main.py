@@ -1,9 +1,11 @@
-"""Plays a student's node as if it were the course's program; runs only in a sandbox.
+"""Run a student's Python node like the course's C++ program. Use this only inside a sandbox.
 
-node_main                           only shows that it starts
-node_main NODE                      writes the node's assignments to dbg.log
-node_main NODE SEED CONF            writes the log of a run
-node_main NODE SEED CONF DEMANDS    writes a `NodeReport` instead
+The arguments determine what is written to dbg.log:
+
+    node_main                           nothing; this only checks that Python starts
+    node_main NODE                      the assignments that the node solves
+    node_main NODE SEED CONF            the log of a run
+    node_main NODE SEED CONF DEMANDS    a `NodeReport` as JSON
 """
 
 import signal
@@ -25,17 +27,22 @@ from ringscope.scenario.with_node import default_scenario, parse_with_node
 from ringscope.simulation.determinism import check_determinism, check_played
 from ringscope.simulation.inputs import RunInputs
 
-#: The exit code after an error in the node; the course's tester takes it for a crash.
+#: The exit code after an error in the node. The course's tester treats it as a crash.
 _CRASHED = 255
 
 
 def play(node: str, seed: str = "", conf: str = "", demanded: str = "") -> None:
-    """Write dbg.log; raises `ScenarioError` for an error in the node."""
+    """Load the node in the file `node`, run the scenario `conf` with it, and write dbg.log.
+
+    Without `conf`, the file lists the assignments that the node solves. If `demanded` has `Demands`
+    as JSON, the file is a `NodeReport`. Raises `ScenarioError` for an error in the node.
+    """
     code, written = load_node(Path(node)), Path("dbg.log")
-    code.has_limits = False  # only those of the sandbox may cost points
+    code.has_limits = False  # Only the limits of the sandbox may cost points.
     signal.signal(signal.SIGXCPU, partial(_report_line, code))
     if not conf:
-        is_store = bool(code.operations) and not code.workload  # it would bring its own judge
+        # A node with its own workload does not count, because it would check its own answers.
+        is_store = bool(code.operations) and not code.workload
         if kinds := "mp1 " * code.keeps_members + "mp2" * is_store:
             check_determinism(default_scenario(code))
         written.write_text(kinds)
@@ -52,14 +59,14 @@ def play(node: str, seed: str = "", conf: str = "", demanded: str = "") -> None:
         return
     log, errors = DebugLog(store=scenario.crud_test is not None), NodeErrors()
     RunInputs.of(scenario, int(seed)).play([log, errors])
-    check_played(scenario, int(seed))  # else there is no log, and so no points
+    check_played(scenario, int(seed))  # If this raises, no log is written and there are no points.
     written.write_text(log.text(), "utf-8")
     if errors.events:
         raise ScenarioError(errors.text)
 
 
 def _report_line(code: NodeCode, number: int, frame: FrameType | None) -> None:
-    """Print the node's line that runs when its time is up, and end by that signal."""
+    """Handle SIGXCPU: print which line of the node is executing, and then exit by that signal."""
     for caller in code.callers(frame)[:1] if frame else ():
         # While a handler runs, `sys.stderr` collects what the node prints.
         print(f"error: {caller.file}:{caller.line}: stopped here", file=sys.__stderr__, flush=True)

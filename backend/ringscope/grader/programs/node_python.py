@@ -1,6 +1,7 @@
-"""A Python for the sandbox, with Ringscope and only what it needs to play a node.
+"""Set up Python for the sandbox, with Ringscope and only the packages needed to run a node.
 
-The grader's own one is often in a home folder, which programs must not see and may not read.
+The grader's own Python is often in a home folder, which programs must not see and may be unable to
+read.
 """
 
 import os
@@ -15,8 +16,8 @@ import ringscope
 from ringscope.grader.programs.sandbox import Sandboxes
 from ringscope.testcases import COURSE_SCENARIOS, shipped
 
-#: Without numba, since each sandbox would have to compile the kernels anew; those that were built
-#: ahead of time come with the package.
+#: The packages that are copied. Numba is omitted, because every sandbox would have to compile the
+#: kernels again. Kernels that were built ahead of time are part of Ringscope's package.
 _PACKAGES = ("cloudpickle", "mmh3", "msgspec", "numpy", "typing_extensions")
 _UNUSED = shutil.ignore_patterns(
     "site-packages", "test", "tests", "config-*", "idlelib", "ensurepip", "*.opt-?.pyc", "*.a"
@@ -24,7 +25,10 @@ _UNUSED = shutil.ignore_patterns(
 
 
 def copy_ringscope(folder: Path, *without: str) -> None:
-    """Copy this package into `folder`, without the page and the examples, which are solutions."""
+    """Copy the `ringscope` package into `folder`, omitting files that match the patterns `without`.
+
+    The dashboard is omitted too, and so are the examples, because they contain solutions.
+    """
     target = folder / "ringscope"
     left_out = shutil.ignore_patterns("static", "testcases", "kernels", *without)
     shutil.copytree(Path(ringscope.__file__).parent, target, ignore=left_out)
@@ -34,7 +38,10 @@ def copy_ringscope(folder: Path, *without: str) -> None:
 
 
 def install_python(folder: Path, sandboxes: Sandboxes) -> list[str]:
-    """Fill the new `folder`; return the command that runs `node_main` in `sandboxes`."""
+    """Copy what a node needs into the new `folder`, and make it readable in `sandboxes`.
+
+    Returns the command that runs `node_main` in a sandbox.
+    """
     packages = folder / "packages"
     copy_ringscope(packages)
     for spec in filter(None, map(find_spec, _PACKAGES)):

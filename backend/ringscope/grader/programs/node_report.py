@@ -1,4 +1,7 @@
-"""A node's run of a scenario for which the course has no rubric, and whether it meets a test."""
+"""Check a Python node in a custom scenario for which the course has no grading rules.
+
+The sandbox runs the node and writes a `NodeReport`. The grader compares it with the `Demands`.
+"""
 
 from collections import Counter
 from collections.abc import Sequence
@@ -14,9 +17,13 @@ from ringscope.scenario import Scenario
 
 
 class Demands(msgspec.Struct, frozen=True):
-    """What a test checks, whatever the node declares; see `Node` for the last two.
+    """The requirements of a custom test. They override whatever the node declares itself.
 
-    properties: must hold at the end.  succeed: the ticks whose operations must succeed.
+    Attributes:
+        properties: The names of the properties that must hold at the end of the run.
+        succeed: The ticks whose client operations must succeed.
+        tolerates: The number of peers that may be down, or "minority", as in `Node.tolerates`.
+        recovers_within: The number of ticks allowed for recovery, as in `Node.recovers_within`.
     """
 
     properties: Sequence[str] = ()
@@ -26,23 +33,32 @@ class Demands(msgspec.Struct, frozen=True):
 
 
 class NodeReport(msgspec.Struct, frozen=True):
-    """How a run ended.  `succeeded`: the tick at which each successful operation began."""
+    """The result of running a node in one scenario.
+
+    Attributes:
+        properties: The verdict on each checked property.
+        succeeded: The start tick of each successful operation.
+    """
 
     properties: Sequence[PropertySummary]
     succeeded: Sequence[int]
 
     @classmethod
     def of(cls, scenario: Scenario, seed: int) -> "NodeReport":
-        """Play a scenario."""
+        """Run `scenario` with `seed`, and return the report of that run."""
         successes = _Successes()
         return cls(judge_run(scenario, seed, observers=[successes]), successes.ticks)
 
     def failed_ticks(self, scenario: Scenario) -> list[int]:
-        """Return the ticks with an operation that did not succeed."""
+        """Return the sorted ticks at which an operation started that did not succeed."""
         return sorted(operation_ticks(scenario) - Counter(self.succeeded))
 
     def faults(self, scenario: Scenario, demands: Demands) -> list[str]:
-        """Return a sentence for each demand that is not met; saying nothing meets none."""
+        """Return a sentence for each requirement in `demands` that the run did not meet.
+
+        A required property that is missing from the report counts as not met. Any other violated
+        property is listed too.
+        """
         found = {one.name: one for one in self.properties}
         needed = Code.name, *demands.properties
         faults = [f"{name.capitalize()} was not judged." for name in needed if name not in found]

@@ -1,7 +1,7 @@
-"""Compiles each file once for all students who have the same one, and the standard headers too.
+"""Speed up builds by compiling identical source files and the standard headers only once.
 
-No student can influence another one's program: an object is compiled in a sandbox of its own, which
-has only the files that its key is made of, and in which only the compiler runs.
+No student can influence another student's program through the cache. Each object file is compiled
+in its own sandbox, which contains only the files in its cache key and runs only the compiler.
 """
 
 import hashlib
@@ -17,17 +17,18 @@ from typing import NamedTuple
 from ringscope.grader.programs.sandbox import Runner, SandboxLimits, new_sandbox, remove
 from ringscope.nodes.cpp import cache
 
-#: Flags that name no file and start no other program.
+#: The compiler flags that are safe to cache, because they name no file and start no program.
 _FLAGS = r"(?: -(?:g\d?|w|W[a-z][a-z-]+|std=[a-z+0-9]+|O[0-3s]?))*"
 _COMPILE = re.compile(rf"g\+\+ -c (\w+)\.cpp({_FLAGS})")
 _LINK = re.compile(rf"g\+\+ -o Application(?: \w+\.o)+{_FLAGS}")
 _INCLUDE = re.compile(rb'#[ \t]*include[ \t]*"([^"\n]+)"')
-#: A larger source, in bytes, is left to make.
+#: The size in bytes above which a source file is not cached, but compiled by make.
 _MAX_SOURCE = 1 << 20
 
-#: The course's list of standard headers.  Parsing them is most of the work for each file.
+#: The course's header that includes the standard headers. Parsing it takes most of the compile
+#: time.
 _HEADER = "stdincludes.h"
-#: Precompiled headers that are kept; each has some 40 MB.
+#: The number of precompiled headers that are kept. Each takes about 40 MB.
 _MAX_HEADERS = 8
 _BLANK = rb"(?>(?:\s|//[^\n]*|/\*.*?\*/)*)"
 _GUARD = rb"#ifndef[ \t]+(?P<guard>\w+_H_*)\s+#define[ \t]+(?P=guard)\b"
@@ -50,17 +51,17 @@ class _Unit(NamedTuple):
 
 
 class ObjectCache:
-    """Compiled files in `folder`, by their command and sources.  Thread-safe.
+    """A thread-safe cache of compiled object files, keyed by the compiler command and the sources.
 
-    Files are compiled without debugging information, which changes no code and slows the linker.
+    Debugging information is omitted, because it slows down the linker and does not affect the code.
 
     Args:
-        folder: A folder that does not exist yet.
+        folder: The folder for the cache, which must not exist yet.
         toolchain: If given, objects are also kept in the user's cache of C++ builds, so that later
             processes find them. The value must change with the compiler and with the flags that the
             runner adds. Use it only for the user's own code.
-        map_units: Used in place of `map` to compile the files of one program. With a concurrent
-            one, the runner must be thread-safe.
+        map_units: Used in place of `map` to compile the files of one program. If it is concurrent,
+            the runner must be thread-safe.
     """
 
     def __init__(
@@ -75,9 +76,10 @@ class ObjectCache:
         folder.chmod(0o711)
 
     def supply(self, sandbox: Path, run: Runner, limits: SandboxLimits) -> str:
-        """Put objects into `work` of a sandbox, if its Makefile only compiles and links.
+        """Put object files into the sandbox's `work` folder, so that make only has to link them.
 
-        Returns what the compiler has printed for them.
+        Objects that are not cached yet are compiled. Nothing happens unless the Makefile has only
+        plain compile and link commands. Returns the compiler's warnings for the objects.
         """
         work, printed = sandbox / "work", sandbox.with_suffix(".txt")
         run(["/usr/bin/env", "make", "-n"], sandbox, limits, printed)
@@ -90,14 +92,14 @@ class ObjectCache:
         found = (_Unit(m[1], f"{m[2]} -g0", _sources(work, f"{m[1]}.cpp")) for m in matches)
         units, warnings = [unit for unit in found if unit.sources], ""
         missing = sum(not self._restore(self._path(u.command, u.sources, ".o")) for u in units)
-        # After a save of one file, precompiling would take longer than it saves.
+        # If the user has changed only one or two files, precompiling costs more time than it saves.
         precompiles = missing > 2 or not self._toolchain
 
         def compile_unit(unit: _Unit) -> Path:
             return self._object(unit, precompiles, run, limits)
 
         for unit, kept in zip(units, self._map(compile_unit, units), strict=True):
-            if not (compiled := kept.read_bytes()):  # make will show the error
+            if not (compiled := kept.read_bytes()):  # Make will report the error.
                 break
             with suppress(FileExistsError), open(work / f"{unit.stem}.o", "xb") as file:
                 file.write(compiled)
@@ -105,7 +107,10 @@ class ObjectCache:
         return warnings
 
     def _object(self, unit: _Unit, precompiles: bool, run: Runner, limits: SandboxLimits) -> Path:
-        """Return the object of a source, which is empty if it cannot be compiled."""
+        """Return the path of the unit's object file, compiling it first if it is not cached.
+
+        The file is empty if compilation failed.
+        """
         (stem, flags, sources), command = unit, unit.command
         kept = self._path(command, sources, ".o")
         with self._locks[kept.name]:
@@ -119,7 +124,7 @@ class ObjectCache:
         return kept
 
     def _restore(self, kept: Path) -> bool:
-        """Copy an object from the user's cache; return whether it was there."""
+        """Copy an object from the user's cache to `kept`, and return whether it was there."""
         if not self._toolchain:
             return False
         with suppress(OSError):
@@ -141,12 +146,15 @@ class ObjectCache:
     def _lend_header(
         self, work: Path, flags: str, text: bytes, run: Runner, limits: SandboxLimits
     ) -> None:
-        """Put the precompiled header into `work`; without it, the compiler reads the text."""
+        """Link the precompiled header into `work`, compiling it first if necessary.
+
+        If that fails, the compiler simply reads the original header.
+        """
         command, name = f"g++ -c -x c++-header {_HEADER} {flags}", f"{_HEADER}.gch"
         kept = self._path(command, {_HEADER: text}, ".gch")
         with self._locks[kept.name], suppress(OSError):
             if not kept.exists():
-                # Linking renews a file's ctime, so those that were needed last stay.
+                # Creating a hard link updates a file's ctime, so the most recently used ones stay.
                 headers = sorted(self._folder.glob("*.gch"), key=lambda one: -one.stat().st_ctime)
                 for old in headers[_MAX_HEADERS - 1 :]:
                     old.unlink()
@@ -168,23 +176,27 @@ def _sandbox_with(sandbox: Path, sources: Sources) -> Path:
 
 
 def _compile(command: str, made: Path, kept: Path, run: Runner, limits: SandboxLimits) -> None:
-    """Copy the file that `command` makes to `kept`, which is empty if it fails; end the sandbox.
+    """Run `command`, copy the file `made` that it creates to `kept`, and delete the sandbox.
 
-    What the command prints stays beside `kept`, in a `.txt`.
+    If the command fails, `kept` is empty. The command's output is saved next to `kept` as a `.txt`.
     """
     sandbox = made.parents[1]
     try:
         if run(command.split(), sandbox, limits, sandbox.with_suffix(".txt")).code:
             kept.touch()
         else:
-            shutil.copyfile(made, kept)  # the copy belongs to none of the users of programs
+            # The copy is owned by the grader, so that no student's program can change it.
+            shutil.copyfile(made, kept)
         kept.chmod(0o444)
     finally:
         remove(sandbox)
 
 
 def _begins_with_header(name: str, sources: Sources) -> bool:
-    """Return whether nothing precedes `_HEADER`, so that including it first changes no code."""
+    """Return whether the file `name` includes `_HEADER` before any other code, even indirectly.
+
+    If so, forcing the compiler to include that header first does not change the program.
+    """
     for _ in sources:
         if name == _HEADER:
             return bool(_GUARDED.match(sources[name])) and not _INCLUDE.search(sources[name])
@@ -195,7 +207,10 @@ def _begins_with_header(name: str, sources: Sources) -> bool:
 
 
 def _sources(work: Path, first: str) -> Sources:
-    """Return a source and those that it includes; none if one of them is unusual."""
+    """Return the contents of the file `first` and of all files that it includes with quotes.
+
+    The result is empty if any of them is missing, too large, a symlink, or has an unusual name.
+    """
     found: Sources = {}
     waiting = [first]
     while waiting:

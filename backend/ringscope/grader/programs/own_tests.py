@@ -1,4 +1,7 @@
-"""A course's own tests: a TOML file that gives points to scenarios."""
+"""Read the custom tests that course staff define in a TOML file.
+
+Each `[[test]]` in the file names a scenario and the points that it is worth.
+"""
 
 import re
 import tomllib
@@ -22,17 +25,18 @@ from ringscope.scenario import COURSE_SCENARIOS, MAX_FILE, Scenario, ScenarioErr
 from ringscope.scenario.settings import ScenarioSettings
 from ringscope.teaching.lessons.toml_spelling import read_toml, split_lines
 
-#: Begins the id of a check of which students see only the points.
+#: The prefix of the id of a hidden check, for which students see only the points.
 HIDDEN = "hidden."
-#: The properties of a test that names none.
+#: The properties that are checked if a test lists none.
 _USUAL: Mapping[Assignment, tuple[str, ...]] = {
     "mp1": ("completeness", "accuracy", "agreement"),
     "mp2": ("consistency",),
 }
-#: Where a test names no operations, those must succeed that do so in our store with these seeds.
+#: If a test does not list the operations that must succeed, we require those that succeed on the
+#: built-in store with all of these seeds.
 _SEEDS = range(1, 6)
 _FLAG = "true or false"
-#: What each field takes.
+#: A description of the valid values of each field, for error messages.
 _VALUES = {
     "test": "tables that begin with [[test]]", "official": _FLAG, "hidden": _FLAG, "nodes": _FLAG,
     "conf": 'a name such as "twenty.conf"', "text": 'a scenario between """',
@@ -46,9 +50,9 @@ _Table = TypeVar("_Table", "OwnTest", "OwnTests")
 
 
 class OwnTest(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """One `[[test]]`; see docs/how-to/grade-a-class.md.
+    """A custom test: one `[[test]]` table, as described in docs/how-to/grade-a-class.md.
 
-    Once it is read, it has the `text` of its `conf`, and all that is left to defaults.
+    `read_own_tests` loads the scenario file `conf` into `text`, and fills in the omitted fields.
     """
 
     conf: str
@@ -65,17 +69,20 @@ class OwnTest(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     @property
     def demands(self) -> Demands:
-        """What it checks if the course has no rubric for its scenario."""
+        """The requirements of this test. They apply only if no rubric covers its scenario."""
         succeed = self.succeed if isinstance(self.succeed, tuple) else ()
         return Demands(self.properties or (), succeed, self.tolerates, self.recovers_within)
 
     @property
     def name(self) -> str:
-        """The name of its scenario."""
+        """The name of the scenario: the stem of `conf`, with unsafe characters replaced by "_"."""
         return re.sub(r"[^A-Za-z0-9_-]", "_", Path(self.conf).stem)
 
     def check(self, section: Section) -> Check:
-        """Return its check: the share of its points that `section` has, rounded down."""
+        """Combine the checks in `section` into the single check of this test.
+
+        The points of `section` are scaled to the points of the test, and rounded down.
+        """
         share = min(int(section.total), section.max) * self.points // section.max
         name, title = f"{HIDDEN if self.hidden else 'own.'}{self.name}", f"Scenario {self.name}"
         lost = [check for check in section.checks if check.points < check.max]
@@ -96,21 +103,22 @@ class OwnTest(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class OwnTests(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A file of tests.  `official`: whether the course's seven scenarios count, too."""
+    """All custom tests of a course. If `official` is true, the seven standard tests count too."""
 
     test: tuple[OwnTest, ...] = ()
     official: bool = True
 
     @property
     def language(self) -> Language:
-        """What the course takes if it does not say: a test for nodes admits them."""
+        """The default for which submissions are accepted: "any" if a test is for Python nodes."""
         return "any" if any(test.nodes for test in self.test) else "auto"
 
 
 def read_own_tests(path: Path, find: Callable[[str], Path] | None = None) -> OwnTests:
-    """Read a file of tests with their scenarios; raises `IntakeError`.
+    """Read a TOML file of custom tests, together with the scenarios that it names.
 
-    find: returns the file for the name of a scenario; None: it is beside `path`.
+    `find` returns the path for the name of a scenario file. By default, scenarios are in the same
+    folder as `path`. Raises `IntakeError` if the file or a scenario is invalid.
     """
     try:
         found = _parse(unwrap(read_file(path, MAX_FILE).reported(path.name)).reported(path.name))
@@ -142,7 +150,7 @@ def _parse(text: str) -> OwnTests:
 
 
 def _convert(table: dict[str, Any], kind: type[_Table], where: str) -> _Table:
-    """Return a table as `kind`; raises `IntakeError`, which names the first wrong field."""
+    """Convert a TOML table to `kind`, or raise an `IntakeError` that names the invalid field."""
     fields = {field.name: field for field in msgspec.structs.fields(kind)}
     values = {}
     for name, value in table.items():
@@ -188,7 +196,7 @@ def _with_scenario(test: OwnTest, find: Callable[[str], Path]) -> OwnTest:
 
 
 def _with_demands(test: OwnTest, scenario: Scenario, kind: Assignment) -> OwnTest:
-    """Return a test with the properties and the operations that it checks."""
+    """Return a copy of `test` with `properties` and `succeed` validated and filled in."""
     known = dict.fromkeys(one.name for one in (*PROPERTIES, *NODE_LIVENESS))
     try:
         named = _USUAL[kind] if test.properties is None else test.properties
@@ -216,7 +224,10 @@ def _with_demands(test: OwnTest, scenario: Scenario, kind: Assignment) -> OwnTes
 
 
 def _for_framework(scenario: Scenario) -> str:
-    """Return a scenario in the one order and spelling that the course's framework reads."""
+    """Return the text of `scenario` in the exact format that the course's C++ framework reads.
+
+    Raises `IntakeError` if the scenario uses features that the framework does not have.
+    """
     text = f"MAX_NNB: {scenario.peers}\n"
     if scenario.single_failure is not None:
         text += f"SINGLE_FAILURE: {scenario.single_failure:d}\n"

@@ -25,35 +25,43 @@ from ringscope.grader.programs.workspace import copy_tree, install_scenarios
 from ringscope.nodes.cpp.compiler_warnings import slips_in, warnings_in
 from ringscope.phrasing import blank_unprintable
 
-#: The name of the program that the course's Makefile builds, and its name in the edition in C.
+#: The name of the executable that the course's Makefile builds, and its name in the C edition.
 PROGRAM, _PROGRAM_IN_C = "Application", "app"
-#: Files of earlier builds and runs on the student's machine; they are deleted before the build.
+#: Files left over from builds and runs on the student's machine. They are deleted before the build.
 _STALE = (PROGRAM, _PROGRAM_IN_C, "*.o", "dbg.log", "stats.log", "msgcount.log")
 
-#: Endings of files that are not copied for a run.
+#: The endings of files that are not copied into the sandbox of a run.
 _WITHOUT = (".o", ".a", ".d", ".cpp", ".cc", ".h", ".hpp", ".pdf")
-#: The shown part of a program's output: lines, and characters of each.
+#: How many lines of a program's output are shown, and how many characters of each line.
 _LINES, _CHARACTERS = 15, 300
-#: An error of compiler, linker or make.  Lines that quote the source begin with a blank.
+#: Matches an error of the compiler, the linker or make. Lines that begin with a space only quote
+#: the source.
 _ERROR = re.compile(
     r"(?! )(?!.*\bwarning: ).*(\berror(\[\w+])?: |undefined reference|multiple definition"
     r"|cannot find -l|: No such file or directory|: (command )?not found|\*\*\* (?!\[))"
 )
-#: The tick of a line of the log, and the bytes at its end in which the last one is sought.
+#: The pattern for the tick of a log line, and how many bytes at the end of a log are searched for
+#: the last tick.
 _TICK, _TAIL = re.compile(rb"(?m)^ (?:\S+ )?\[(\d{1,9})\]"), 1 << 16
-#: The course's scripts throw standard output away, so it costs no time either.
+#: A command prefix that discards standard output as the course's scripts do, so that printing does
+#: not slow a program down.
 _QUIET = ("/bin/sh", "-c", 'exec "$@" >/dev/null', "sh")
 
 
-# --- building -------------------------------------------------------------------------------------
+# --- Building -------------------------------------------------------------------------------------
 
 
 class Build(NamedTuple):
-    """The result of a build.  Without a program: the reason, and lines of the output.
+    """The result of building a submission.
 
-    last_lines: from the first `error` on; the last ones if no error is recognised.
-    compiler: the name of the compiler of C++, if one was used.  warnings: those that matter.
-    slips: the warnings that matter only if points are lost.
+    Attributes:
+        reason: Why the build failed, or "" if it succeeded.
+        last_lines: For a failed build, some lines of output, starting at the first error. If no
+            error is recognised, these are the last lines.
+        error: The first error in the output, or "".
+        compiler: The name of the C++ compiler, or "" if none was used.
+        warnings: The compiler warnings that are always shown to the student.
+        slips: The warnings about likely typing mistakes, which are shown only if points are lost.
     """
 
     built: bool
@@ -69,9 +77,9 @@ class Build(NamedTuple):
 def build(
     sandbox: Path, run: Runner, limits: SandboxLimits, objects: ObjectCache | None = None
 ) -> Build:
-    """Build the submission in `work` of a sandbox with its Makefile: `make clean`, then `make`.
+    """Run `make clean` and then `make` in the `work` folder of `sandbox`.
 
-    Errors are part of the result.
+    A failed build is described in the result, and raises no exception.
     """
     work, printed = sandbox / "work", sandbox.with_suffix(".txt")
     for pattern in _STALE:
@@ -101,7 +109,10 @@ def build(
 def build_node(
     command: Sequence[str], sandbox: Path, run: Runner, limits: SandboxLimits
 ) -> tuple[Build, list[Assignment]]:
-    """Load a node with `command`; return the result, and the assignments that it solves."""
+    """Run `command` to load a Python node in a sandbox.
+
+    Returns the result as a `Build`, and the assignments that the node solves.
+    """
     printed = sandbox.with_suffix(".txt")
     outcome = run([*_QUIET, *command], sandbox, limits, printed)
     with log_of(sandbox) as log:
@@ -113,7 +124,8 @@ def build_node(
     elif outcome.code:
         reason = "the node cannot be loaded"
     built = _build_result(reason, printed, outcome.seconds)
-    # Reports show the error in place of the reason, and the line alone does not name the limit.
+    # Reports show `error` instead of `reason`. The error alone does not say which limit was
+    # exceeded, so we append the reason.
     return built._replace(
         error=f"{built.error}; {reason}"
     ) if stopped and built.error else built, kinds
@@ -142,19 +154,21 @@ def _failure(outcome: CommandResult, program: Path) -> str:
     return f"make left no file called {PROGRAM}"
 
 
-# --- running --------------------------------------------------------------------------------------
+# --- Running --------------------------------------------------------------------------------------
 
 
 class ProgramRun(NamedTuple):
-    """The result of one run.
+    """The result of running a student's program once in one scenario.
 
-    ended: in words, such as "exit code 0", "SIGSEGV" or "stopped: time".
-    stopped: whether it exceeded a limit; then it has no points.
-    digest: hash of the log, "" if there is none.
-    last_lines: of its standard error.
-    crashed: as the course's tester sees it: by a signal, or with an exit code above 128.
-    last_tick: of its log, -1 if that has none.
-    ended_well: by itself, and with exit code 0.
+    Attributes:
+        ended: How the program ended, such as "exit code 0", "SIGSEGV" or "stopped: time".
+        stopped: Whether the program exceeded a limit. If so, it gets no points.
+        section: The graded checks.
+        digest: A hash of the log, or "" if the log is missing or empty.
+        last_lines: The last lines of the program's standard error.
+        crashed: Whether it ended by a signal or an exit code above 128, as in the course's tester.
+        last_tick: The last tick in the log, or -1 if there is none.
+        ended_well: Whether the program exited by itself with code 0.
     """
 
     ended: str
@@ -176,10 +190,10 @@ def run_scenario(
     limits: SandboxLimits,
     program: Sequence[str] = (),
 ) -> ProgramRun:
-    """Run the program in `built` once, in the new folder `sandbox`.
+    """Run the program from the folder `built` in the new folder `sandbox`, and grade its log.
 
-    program: the command that takes the scenario, if it is not the course's.
-    Raises `IntakeError` or `OSError` if it cannot be started.
+    `program` replaces the command `./Application`. The path of the scenario is appended to it.
+    Raises `IntakeError` or `OSError` if the program cannot be started.
     """
     work, printed = new_sandbox(sandbox), sandbox.with_suffix(".txt")
     copy_tree(built, work, (*_WITHOUT, "dbg.log"))
@@ -237,7 +251,10 @@ def _excess(limit: str, limits: SandboxLimits) -> str:
 
 
 def log_of(sandbox: Path, name: str = "dbg.log") -> BufferedReader | BytesIO:
-    """Open a log of a run; a missing one, or a link, pipe or device, is empty."""
+    """Open the log `name` that a program wrote in `sandbox`.
+
+    If the log is missing, or is a symlink, pipe or device, an empty `BytesIO` is returned.
+    """
     with suppress(OSError):
         flags = os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK
         file = os.open(sandbox / "work" / name, flags)
@@ -249,14 +266,17 @@ def log_of(sandbox: Path, name: str = "dbg.log") -> BufferedReader | BytesIO:
 
 
 def last_tick(log: BufferedReader | BytesIO) -> int:
-    """Return the tick of the last line of a log, -1 if there is none."""
+    """Return the last tick that a log states, or -1 if there is none near the end of the file."""
     log.seek(max(0, log.seek(0, os.SEEK_END) - _TAIL))
     ticks = _TICK.findall(log.read())
     return int(ticks[-1]) if ticks else -1
 
 
 def describe_exit(code: int, output: tuple[str, ...] = ()) -> str:
-    """Return in words how a program ended that no limit stopped; `output`: its last lines."""
+    """Describe how a program ended, such as "exit code 1", "SIGSEGV" or "out of memory".
+
+    A negative `code` is a signal. `output` has the last lines that the program printed.
+    """
     if code >= 0:
         return f"exit code {code}"
     if any("bad_alloc" in line for line in output):
@@ -267,7 +287,10 @@ def describe_exit(code: int, output: tuple[str, ...] = ()) -> str:
 
 
 def _stopped(outcome: CommandResult, limits: SandboxLimits, logged: int) -> str:
-    """Return the limit that ended the program: of the sandbox, or of the system; "" if none."""
+    """Return why the program was stopped ("time", "output" or "interrupted"), or "" if it was not.
+
+    `logged` is the size of the program's log in bytes.
+    """
     if outcome.stopped:
         return outcome.stopped
     killed = outcome.code == -signal.SIGKILL and outcome.seconds >= limits.cpu

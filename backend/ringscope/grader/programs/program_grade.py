@@ -1,4 +1,7 @@
-"""The grade of a submission's program, summed up over several runs: pass, fail, or lucky."""
+"""Combine several runs of a student's program into one grade.
+
+The verdict is "pass" or "fail" if all runs agree, and "lucky" if only some of them pass.
+"""
 
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -17,14 +20,14 @@ from ringscope.phrasing import blank_unprintable, join_words
 from ringscope.testcases import COURSE_SCENARIOS
 
 PassVerdict = Literal["pass", "fail", "lucky"]
-#: Which run counts.  Of an even number, the median is the lower of the two in the middle.
+#: Which run determines the points. For an even number of runs, the median is the lower middle one.
 CountedRun = Literal["median", "worst", "best"]
 _COUNTED: Mapping[CountedRun, Callable[[Sequence[int]], int]] = {
     "median": median_low,
     "worst": min,
     "best": max,
 }
-#: By scenario.
+#: The runs of one submission, by the name of the scenario.
 Runs = Mapping[str, Sequence[ProgramRun]]
 
 
@@ -42,12 +45,16 @@ class Spread(msgspec.Struct, frozen=True):
 
 
 class CheckRate(msgspec.Struct, frozen=True):
-    """How often a check got full points.
+    """How often one check passed over all runs of its scenario.
 
-    passed, runs: number of runs with full points, and of all.
-    low, high: 95 % interval for their rate (Wilson).
-    verdict: "pass" or "fail" if all runs agree, else "lucky".
-    lost_in: first run that lost points, from 1; None: none did.  `reason`: why it did.
+    Attributes:
+        passed: The number of runs in which the check passed.
+        runs: The total number of runs.
+        low: The lower bound of the 95% Wilson confidence interval for the pass rate.
+        high: The upper bound of that interval.
+        verdict: "pass" or "fail" if all runs agree, and otherwise "lucky".
+        lost_in: The number of the first run in which the check failed, from 1, or None.
+        reason: Why the check failed in that run.
     """
 
     id: str
@@ -64,11 +71,13 @@ class CheckRate(msgspec.Struct, frozen=True):
 
 
 class ScenarioRates(msgspec.Struct, frozen=True):
-    """All runs of one scenario.
+    """A summary of all runs of one submission in one scenario.
 
-    ended: number of runs by how they ended.
-    distinct_logs: number of different logs; programs with different seeds may write the same one.
-    said: last output lines of the run with the fewest points, unless it ended with exit code 0.
+    Attributes:
+        ended: How many runs ended in each way, such as "exit code 0" or "SIGSEGV".
+        distinct_logs: The number of different logs. Different seeds may produce the same log.
+        said: The last output lines of the run with the fewest points. This is empty if that run
+            exited with code 0.
     """
 
     name: str
@@ -83,15 +92,16 @@ class ScenarioRates(msgspec.Struct, frozen=True):
 
 
 class ProgramResults(msgspec.Struct, frozen=True):
-    """All that building and running a submission showed for one assignment.
+    """The raw results of building and running a submission for one assignment.
 
-    runs: by scenario, empty if the program was not built.
-    crashes: by scenario, a sentence about the line at which it crashes.
-    unbuilt: its checks if it was not built.
-    skipped: runs of each scenario that were left out, since the points were certain.
-    lacks_mp1: it is a store, and its MP1 is missing or the blank template.
-    max: the full marks, if no test applies to it.
-    doubt: why its files could not be read; else "".
+    Attributes:
+        runs: The runs of each scenario. This is empty if the program was not built.
+        crashes: For each scenario that crashed, a description of the line at which it crashed.
+        unbuilt: The checks, all with zero points, if the program was not built.
+        skipped: How many runs per scenario were skipped because they could not change the points.
+        lacks_mp1: Whether this is a store whose MP1 is missing or is the blank template.
+        max: The maximum points, which are used if no test applies to the submission.
+        doubt: Why the files could not be read, or "" if they could.
     """
 
     kind: Assignment | None
@@ -107,7 +117,7 @@ class ProgramResults(msgspec.Struct, frozen=True):
 
 
 class GradedPerson(msgspec.Struct, frozen=True):
-    """Somebody who gets a grade; `id` is that of `platform`."""
+    """A student who receives a grade. `id` is the student's id on the learning `platform`."""
 
     name: str
     id: str
@@ -115,21 +125,27 @@ class GradedPerson(msgspec.Struct, frozen=True):
 
 
 class ProgramGrade(msgspec.Struct, frozen=True):
-    """The grade of a submission's program; one line in the JSON output.
+    """The grade of one submission for one assignment. It is one line in the JSON output.
 
-    reason, error, compiler: why it was not built, the first error, and the lines from there on.
-    passed: whether all checks passed in all runs.  verdict: also fails by an error of a node.
-    totals: official points of the first runs of all scenarios together, of the second ones, ….
-    counted, counted_run, points, checks: which run counts, its number from 1, and its results.
-    platform: whose id `student_id` is.  members: who gets the grade, if a group or roster says so.
-    doubt: why `points` are no grade, such as a file that cannot be read; else "".
-    live: if C++ has lost points, the command that shows such a scenario, in its folder.
-    built_with: the compiler of C++, as in `g++ 12.2.0`; "" if none was used.
-    lacks_mp1: it is a store that ran without an MP1, or on the blank template.
-    staff_mp1: it is a store, and the points are those that it earned on the staff's MP1.
-    is_superseded: another submission of the student counts instead.
-    unread: what else the student has handed in, and could not be graded; else "".
-    is_excused: the student is excused or has dropped, so `points` are no grade.
+    Attributes:
+        reason: Why the program was not built, or "".
+        error: The first error of a failed build.
+        compiler: The output of a failed build, starting at that error.
+        passed: Whether all checks passed in all runs.
+        verdict: "pass", "fail" or "lucky". Unlike `passed`, it also counts errors of a Python node.
+        totals: The total points of each round of runs. A round runs every scenario once.
+        counted: The rule that selects the round whose points count.
+        counted_run: The number of that round, from 1. `points` and `checks` are its results.
+        platform: The learning platform that `student_id` belongs to.
+        members: The people who receive the grade, if a group or a roster defines them.
+        doubt: Why `points` cannot be used as a grade, such as an unreadable file, or "".
+        live: For C++ that lost points, a command to run in its folder that shows such a scenario.
+        built_with: The C++ compiler, such as `g++ 12.2.0`, or "" if none was used.
+        lacks_mp1: Whether this is a store whose MP1 is missing or is the blank template.
+        staff_mp1: Whether this is a store that earned these points on the staff's MP1.
+        is_superseded: Whether another submission of the same student counts instead.
+        unread: A description of other submitted files that could not be graded, or "".
+        is_excused: Whether the student is excused or has dropped out, so `points` do not count.
     """
 
     path: str
@@ -175,7 +191,14 @@ def summarize_submission(
     protections: dict[str, str],
     doubt: str = "",
 ) -> ProgramGrade:
-    """Return the grade of a submission.  `runs`: planned number for each scenario."""
+    """Compute the grade of a submission from the results of its build and its runs.
+
+    Args:
+        runs: The planned number of runs of each scenario.
+        count: Which run determines the points.
+        protections: A description of the sandbox's isolation, which is copied into the grade.
+        doubt: A reason why lost points may not be the student's fault, or "".
+    """
     built, results = found.build, found.runs
     scenarios = tuple(summarize_runs(scenario, done) for scenario, done in results.items())
     totals = _totals(results, runs - found.skipped)
@@ -183,7 +206,9 @@ def summarize_submission(
     if not scenarios:
         verdict = "fail"
     has_points = verdict == "pass"
-    if submission.is_node:  # Ringscope has played these runs, and an error fails one anywhere
+    # Ringscope runs nodes itself, and an error fails a node in any scenario, even if it costs no
+    # points.
+    if submission.is_node:
         errors = ([run.crashed for run in done] for done in results.values())
         verdict = overall([verdict, *(_of_runs(sum(one), len(one)) for one in errors)])
     points = _COUNTED[count](totals)
@@ -248,7 +273,10 @@ def _live_command(
 
 
 def are_points_certain(results: Runs, done: int, planned: int, count: CountedRun) -> bool:
-    """Return whether the runs after the first `done`, at least one, cannot change the points."""
+    """Return whether the remaining runs cannot change the points, so that they can be skipped.
+
+    `done` of the `planned` runs of each scenario have finished. `done` must be at least 1.
+    """
     totals, full = _totals(results, done), sum(runs[0].section.max for runs in results.values())
     lowest, highest = (_COUNTED[count]([*totals, *[rest] * (planned - done)]) for rest in (0, full))
     return lowest == highest
@@ -263,14 +291,15 @@ def _totals(results: Runs, runs: int) -> tuple[int, ...]:
 
 def _checks_of_run(found: ProgramResults, number: int) -> Iterator[Check]:
     for scenario, done in found.runs.items():
-        run = done[min(number, len(done) - 1)]  # runs are skipped only after a stopped one
+        # A scenario has fewer runs than the others only if some exceeded a limit.
+        run = done[min(number, len(done) - 1)]
         for check in run.section.checks:
             site = found.crashes.get(scenario, "")
             yield with_crash(check, run.ended, site) if run.crashed else check
 
 
 def _crash_notes(found: ProgramResults) -> Iterator[str]:
-    """Tell of crashes, also of those that cost no points, but not of those in hidden tests."""
+    """Yield a note on each kind of crash, even if it cost no points. Hidden tests are omitted."""
     scenarios: dict[str, list[str]] = {}
     for scenario, done in found.runs.items():
         crashed = [run for run in done if run.crashed]
@@ -287,14 +316,14 @@ def _of_runs(failed: int, runs: int) -> PassVerdict:
 
 
 def overall(verdicts: Sequence[PassVerdict]) -> PassVerdict:
-    """Return the verdict on several checks: "fail" goes before "lucky", and that before "pass"."""
+    """Return the worst of `verdicts`, where "fail" is worse than "lucky", and "pass" is best."""
     if "fail" in verdicts:
         return "fail"
     return "lucky" if "lucky" in verdicts else "pass"
 
 
 def summarize_runs(scenario: str, runs: Sequence[ProgramRun]) -> ScenarioRates:
-    """Return the rates of one scenario, which has at least one run."""
+    """Summarize the runs of one scenario. There must be at least one run."""
     worst = min(runs, key=lambda run: run.section.total)
     columns = zip(*(run.section.checks for run in runs), strict=True)
     return ScenarioRates(
@@ -311,7 +340,7 @@ def summarize_runs(scenario: str, runs: Sequence[ProgramRun]) -> ScenarioRates:
 
 
 def check_rate(checks: Sequence[Check]) -> CheckRate:
-    """Return the rate of one check; `checks`: its results in all runs of the scenario."""
+    """Return how often a check passed, given its result in each run of the scenario."""
     first, runs = checks[0], len(checks)
     lost = [(run, check) for run, check in enumerate(checks, start=1) if not check.passed]
     passed = runs - len(lost)

@@ -1,4 +1,4 @@
-"""The tests of an assignment, and the points of one run in one of them."""
+"""List the tests of an assignment, and grade a single run of a program in one of them."""
 
 from collections.abc import Sequence
 from threading import Lock
@@ -20,12 +20,15 @@ from ringscope.grader.strict import grade_strict
 from ringscope.intake import IntakeError
 from ringscope.scenario import Scenario, load_scenario, parse_scenario, shipped
 
-#: Logs are graded one at a time: each may take much memory, and threads would not be faster.
+#: Logs are graded one at a time, because each may need much memory and threads would not be faster.
 _GRADING_LOCK = Lock()
 
 
 class ProgramTest(NamedTuple):
-    """A scenario and its rules.  `own`: None for one of the course's seven."""
+    """A scenario in which programs are tested, together with the rules for grading it.
+
+    `own` is the staff's custom test, or None for one of the course's seven standard tests.
+    """
 
     scenario: Scenario
     edition: EditionName = NEWEST_EDITION
@@ -33,17 +36,17 @@ class ProgramTest(NamedTuple):
 
     @property
     def punishes_crash(self) -> bool:
-        """Whether a run that crashes, or leaves no log, has no points."""
+        """Whether a run gets no points if it crashes or writes no log."""
         is_mp2 = self.scenario.single_failure is None
         return self.own is not None or (is_mp2 and EDITIONS[self.edition].punishes_crash)
 
     @property
     def demands(self) -> Demands | None:
-        """What it checks if the course has no rubric for its scenario."""
+        """The requirements of a custom test whose scenario has no rubric, or else None."""
         return self.own.demands if self.own and course_test(self.scenario) is None else None
 
     def grade(self, log: BinaryIO) -> Section:
-        """Return the checks of a run's log, with the causes of lost points."""
+        """Grade the log of one run, and return the checks with the causes of any lost points."""
         with _GRADING_LOCK:
             try:
                 if self.demands:
@@ -56,7 +59,10 @@ class ProgramTest(NamedTuple):
         return section if self.own is None else Section.of([self.own.check(section)])
 
     def without_points(self, need: defects.Need, seen: str, causes: Sequence[str] = ()) -> Section:
-        """Return its checks for a run whose log does not count."""
+        """Return this test's checks with zero points, for a run that did not meet `need`.
+
+        `seen` describes what happened instead, and `causes` adds sentences to the explanation.
+        """
         checks = [self.own.check(Section(0, 1, ()))] if self.own else self._of_lines([], 0).checks
         return without_points(checks, need, seen, causes)
 
@@ -71,7 +77,10 @@ class ProgramTest(NamedTuple):
 def program_tests(
     kind: Assignment | None, is_node: bool, edition: EditionName, own: OwnTests
 ) -> list[ProgramTest]:
-    """Return the tests of an assignment: the official ones, then the course's own."""
+    """Return the tests for the assignment `kind`: first the official ones, then the custom ones.
+
+    Custom tests that require a Python node are included only if `is_node` is true.
+    """
     names = TESTS[kind] if kind and own.official else ()
     return [ProgramTest(load_scenario(shipped()[name]), edition) for name in names] + [
         ProgramTest(parse_scenario(test.text, test.name), edition, test)
@@ -81,7 +90,7 @@ def program_tests(
 
 
 def _of_report(written: BinaryIO, scenario: Scenario, demands: Demands) -> Section:
-    """Return one point if a node's run meets all demands."""
+    """Read a node's `NodeReport`, and return one check that passes if all `demands` are met."""
     report = msgspec.json.decode(written.read(), type=NodeReport)
     faults = " ".join(report.faults(scenario, demands))
     return Section.of([Check("", "", int(not faults), 1, not faults, faults)])

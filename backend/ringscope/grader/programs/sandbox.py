@@ -1,7 +1,8 @@
-"""Runs untrusted commands in a folder, isolated as far as this machine allows.
+"""Run untrusted commands in a folder, isolated as well as this machine allows.
 
-Bubblewrap isolates them if it is installed and works.  Limits of time, memory, output and processes
-always apply.  This does not stop a determined attacker; see docs/reference/submissions.md.
+Commands are isolated with bubblewrap if it is installed and works. Limits on time, memory, output
+and processes always apply. This does not stop a determined attacker. For details, see
+docs/reference/submissions.md.
 """
 
 import os
@@ -27,32 +28,36 @@ from ringscope.nodes.cpp.compiler import compiler_commands
 from ringscope.parallel.start import usable_cores
 
 MEGABYTE = 1 << 20
-#: Time between two measurements of the space that a program uses, in seconds.
+#: The interval at which a program's disk usage is measured, in seconds.
 POLL_SECONDS = 0.2
-#: A program can make the machine busy itself, so its time is stretched by at most this factor.
+#: The maximum factor by which system load extends the wall-clock limit. It needs a bound because a
+#: program can create load itself.
 _MAX_SLOWDOWN = 10
 #: The longest time to wait for the kernel to remove killed processes, in seconds.
 REAP_SECONDS = 5.0
-#: Processes and threads that each other slot may start while a command runs.
+#: How many processes and threads each concurrent command is expected to start.
 _HEADROOM = 16
-#: What a sandbox prints first, once bubblewrap has set it up.
+#: The byte that a sandbox prints first, to show that bubblewrap has set it up.
 _STARTED = b"\1"
-#: Paths under bubblewrap: of the sandbox, and of the folders that all commands may read.
+#: Where the sandbox and the shared read-only folders are mounted under bubblewrap.
 _INSIDE, _SHARED = Path("/sandbox"), Path("/shared")
 #: Each file counts with at least this size, in bytes, so that many empty files reach the limit.
 _MIN_FILE_SIZE = 4096
-#: Bytes that are kept of the beginning of what a command prints, and of its end.
+#: How many bytes are kept from the beginning of a command's output, and how many from its end.
 KEPT_OUTPUT = 1 << 18
 _cores = cache(usable_cores)
 
 
 class SandboxLimits(NamedTuple):
-    """Limits for one command, in seconds and bytes.
+    """The resource limits for one command.
 
-    cpu, memory: for each process; memory is address space, 0: no limit.
-    wall: for the command, on an idle machine.
-    output: for each file; space: for the whole folder.
-    processes: at the same time.
+    Attributes:
+        cpu: The CPU time of each process, in seconds.
+        wall: The wall-clock time of the command, in seconds. It is extended on a busy machine.
+        memory: The address space of each process in bytes, or 0 for no limit.
+        output: The size of each file, in bytes.
+        space: The total size of the sandbox folder, in bytes.
+        processes: The number of processes that may exist at the same time.
     """
 
     cpu: float
@@ -64,11 +69,12 @@ class SandboxLimits(NamedTuple):
 
 
 class CommandResult(NamedTuple):
-    """How a command ended.
+    """How a command in a sandbox ended.
 
-    code: exit code, or minus the number of the signal that ended it.
-    stopped: why the sandbox stopped it ("time", "output" or "interrupted"), else "".
-    started: False if its sandbox could not be set up.
+    Attributes:
+        code: The exit code, or the negated number of the signal that ended the command.
+        stopped: Why the sandbox stopped the command ("time", "output" or "interrupted"), or "".
+        started: Whether the sandbox could be set up.
     """
 
     code: int
@@ -77,12 +83,13 @@ class CommandResult(NamedTuple):
     started: bool = True
 
 
-#: Runs a command in the folder `work` of a sandbox, with limits; its output goes to a file.
+#: A function that runs a command in a sandbox. Its arguments are the command, the sandbox folder,
+#: the limits, and the file that receives the output.
 Runner = Callable[[Sequence[str], Path, SandboxLimits, Path], CommandResult]
 
 
 def new_sandbox(folder: Path) -> Path:
-    """Create a sandbox with the folders `work` and `tmp`; return `work`."""
+    """Create the sandbox `folder` with the subfolders `work` and `tmp`, and return `work`."""
     work = folder / "work"
     folder.mkdir(0o700, parents=True, exist_ok=True)
     work.mkdir()
@@ -93,10 +100,14 @@ def new_sandbox(folder: Path) -> Path:
 class Sandboxes:
     """Runs commands in folders under `base`, isolated from each other and from the grader.
 
-    bubblewrap: whether to use it; None: if it works on this machine.
-    secrets: files and folders that bubblewrap hides, even within those of the system.
-    slots: how many commands run at the same time.  janitor: is told of each.
-    Thread-safe if each thread uses another `slot`.  `base` becomes accessible to other users.
+    This class is thread-safe if each thread uses a different `slot`. It makes `base` accessible to
+    other users.
+
+    Args:
+        bubblewrap: Whether to use bubblewrap. None means to use it if it works on this machine.
+        secrets: Files and folders for bubblewrap to hide, even if they are inside system folders.
+        slots: How many commands may run at the same time.
+        janitor: A helper that is notified of each command, so that it can kill leftover processes.
     """
 
     def __init__(
@@ -113,12 +124,15 @@ class Sandboxes:
         self._lock = Lock()
         self.stopped = False
         self._shared: dict[Path, Path] = {}
-        self._refusal = ""  # of a bubblewrap that is installed and does not work
+        self._refusal = ""  # Why bubblewrap failed, if it is installed but does not work.
         base.chmod(0o711)
         self.bubblewrap = self._test_bubblewrap() if bubblewrap is None else bubblewrap
 
     def protections(self) -> dict[str, str]:
-        """Return in words what commands can access, for network, files, processes and user."""
+        """Describe for reports what commands can access.
+
+        The keys are "network", "files", "processes" and "user".
+        """
         is_root = os.geteuid() == 0
         user = "an unprivileged user of its own" if is_root else "the user who runs this"
         if self.bubblewrap:
@@ -143,14 +157,15 @@ class Sandboxes:
         printed: Path,
         slot: int = 0,
     ) -> CommandResult:
-        """Run `command` in the folder `work` of `sandbox`; write its output to `printed`.
+        """Run `command` in the `work` folder of `sandbox`, and write its output to `printed`.
 
-        It may print any amount; the beginning and the end are kept.  When it ends, all processes
-        that it started are killed.
+        The command may print any amount, but only the beginning and the end are kept. When it ends,
+        all processes that it started are killed.
         """
         sandbox.chmod(0o700)
         if (user := self._users.of(slot)) is not None:
-            if sandbox.stat().st_gid != user:  # only before the first command, not what it made
+            # Change the owner only before the first command, not for files that a command created.
+            if sandbox.stat().st_gid != user:
                 _change_owner(sandbox, user)
             os.chown(sandbox, user, user)
         inside, wrapped, strays = sandbox, command, user
@@ -186,7 +201,9 @@ class Sandboxes:
         assert process.stdin is not None
         assert process.stdout is not None
         with suppress(BrokenPipeError), process.stdin:
-            process.stdin.write(b"\n")  # only now does it begin: the janitor knows of it
+            # The command waits for this line, so it starts only after the janitor has been
+            # notified.
+            process.stdin.write(b"\n")
         output = _Output(process.stdout.fileno(), has_started=not self.bubblewrap)
         try:
             stopped = _watch(process, output, sandbox, limits, began, self._running)
@@ -201,15 +218,17 @@ class Sandboxes:
                     self._janitor.tell(False, process.pid, strays)
             output.read(0)
             process.stdout.close()
-        if user is not None:  # the next program of this user is a classmate's
+        # Take the folder away from this user, who will next run another student's program.
+        if user is not None:
             os.chown(sandbox, 0, user)
-        printed.touch(0o600)  # other programs must not read it
+        printed.touch(0o600)  # Other programs must not read the output.
         printed.write_bytes(output.kept)
         sandbox.chmod(0o700)
-        if (work := sandbox / "work").is_symlink():  # the grader must not follow it
+        if (work := sandbox / "work").is_symlink():  # The grader must not follow such a link.
             work.unlink()
             work.mkdir()
-        if self.bubblewrap and 128 < code < 128 + signal.NSIG:  # a signal, reported as by a shell
+        # The shell inside bubblewrap reports a signal as 128 plus the signal's number.
+        if self.bubblewrap and 128 < code < 128 + signal.NSIG:
             code = 128 - code
         interrupted = "interrupted" if self.stopped else ""
         return CommandResult(
@@ -217,19 +236,19 @@ class Sandboxes:
         )
 
     def share(self, folder: Path) -> Path:
-        """Let all commands read a folder; return the path at which they find it."""
+        """Make `folder` readable for all commands, and return its path inside the sandbox."""
         self._shared[_SHARED / folder.name] = folder
         return _SHARED / folder.name if self.bubblewrap else folder
 
     def stop(self) -> None:
-        """Kill all running commands, and from now on each new one immediately."""
+        """Kill all running commands. Any command that starts later is killed immediately."""
         with self._lock:
             self.stopped = True
             for process in self._running:
                 kill(process.pid)
 
     def close(self) -> None:
-        """Leave its users to other graders."""
+        """Release the user ids that were reserved for commands, so other graders can use them."""
         self._users.close()
 
     def _test_bubblewrap(self) -> bool:
@@ -257,7 +276,7 @@ class Sandboxes:
 
 
 class _Output:
-    """The beginning and the end of what comes through a pipe."""
+    """Reads a command's output from a pipe, and keeps only the beginning and the end."""
 
     def __init__(self, pipe: int, has_started: bool) -> None:
         self.has_started = has_started
@@ -266,7 +285,7 @@ class _Output:
         self.kept = bytearray()
 
     def read(self, seconds: float) -> bool:
-        """Wait this long for more, and read it; return whether the pipe is still open."""
+        """Wait up to `seconds` for output and read it. Return whether the pipe is still open."""
         if not self._poll.poll(1000 * seconds):
             return True
         more = os.read(self._pipe, KEPT_OUTPUT)
@@ -277,21 +296,24 @@ class _Output:
 
 
 def _bubblewrap(sandbox: Path, visible: Sequence[str]) -> list[str]:
-    """Return the command that runs another one with access to `sandbox`, and to `visible`."""
+    """Return a command prefix that runs a command under bubblewrap, with access to `sandbox`.
+
+    `visible` has the bubblewrap options that mount other folders.
+    """
     options = ["--unshare-all", "--die-with-parent", "--as-pid-1", "--proc", "/proc", *visible]
     options += ["--dev", "/dev", "--remount-ro", "/dev"]
     options += ["--bind", str(sandbox), str(_INSIDE), "--symlink", str(_INSIDE / "tmp"), "/tmp"]
     options += ["--remount-ro", "/", "--chdir", str(_INSIDE / "work")]
-    # The shell is the first process of the sandbox: when it ends, the kernel kills all others.
-    # It must not report a crash, as that would pass for the program's last words.
+    # The shell is process 1 of the sandbox, so the kernel kills all others when it exits. Its
+    # stderr is discarded, because its report of a crash would look like the program's own output.
     first = 'exec 2>/dev/null; (printf "\\001"; exec "$@" 2>&1); exit $?'
     return ["bwrap", *options, "--", "/bin/sh", "-c", first, "sh"]
 
 
 def _limited(limits: SandboxLimits, own_user: bool, slots: int) -> list[str]:
-    """Return the command that runs another one with limits, and without new privileges.
+    """Return a command prefix that applies `limits` and forbids gaining new privileges.
 
-    It waits for a line on its input, and ends if the grader has gone before that.
+    The prefix waits for a line on standard input, and exits if the grader dies before sending it.
     """
     seconds = max(1, -int(-limits.cpu // 1))
     # The kernel counts all processes of the user, which may be the one who runs the grader.
@@ -302,8 +324,8 @@ def _limited(limits: SandboxLimits, own_user: bool, slots: int) -> list[str]:
         f"-f {limits.output // 512}",
         f"-S -t {seconds}",
         f"-H -t {seconds + 1}",
-        f"-u {processes}",  # in bash
-        f"-p {processes}",  # in other shells
+        f"-u {processes}",  # The option in bash.
+        f"-p {processes}",  # The option in other shells.
     ]
     if limits.memory:
         wanted.append(f"-v {limits.memory // 1024}")
@@ -314,7 +336,7 @@ def _limited(limits: SandboxLimits, own_user: bool, slots: int) -> list[str]:
 
 
 def _count_tasks() -> int:
-    """Return the number of processes and threads on this machine, 10,000 if it is unknown."""
+    """Return the number of processes and threads on this machine, or 10,000 if that is unknown."""
     with suppress(OSError):
         return int(Path("/proc/loadavg").read_text().split("/")[1].split()[0])
     return 10_000
@@ -328,7 +350,10 @@ def _watch(
     began: float,
     running: Sized,
 ) -> str:
-    """Wait until the program ends; return "", or the limit that it exceeds: "output" or "time"."""
+    """Wait until the process ends or exceeds a limit, and read its output in the meantime.
+
+    Returns "" if it ended by itself, "time" if it ran too long, or "output" if the sandbox is full.
+    """
     measured, left = began, limits.wall
     while left > 0:
         with suppress(subprocess.TimeoutExpired):
@@ -342,9 +367,10 @@ def _watch(
 
 
 def _slowdown(commands: int) -> float:
-    """Return how much longer work takes now than on an idle machine, which must cost no points.
+    """Estimate by what factor the machine is slower than when idle, so that load costs no points.
 
-    commands: those that the grader itself runs; the load shows them only after a minute.
+    `commands` is the number of commands that the grader is running. It is needed because the load
+    average reflects them only after a minute.
     """
     load = 1.0
     with suppress(OSError):
@@ -353,9 +379,9 @@ def _slowdown(commands: int) -> float:
 
 
 def _wait_until_reaped(user: int) -> None:
-    """Wait until the killed processes of `user` are gone, at most `REAP_SECONDS`.
+    """Wait until the killed processes of `user` are gone, for at most `REAP_SECONDS`.
 
-    Until then they count for the limit of the next program that runs as the same user.
+    Until then, they count towards the process limit of the next program that runs as this user.
     """
     deadline = time.monotonic() + REAP_SECONDS
     while user in users_with_processes() and time.monotonic() < deadline:
@@ -363,7 +389,7 @@ def _wait_until_reaped(user: int) -> None:
 
 
 def disk_usage(folder: Path, enough: int) -> int:
-    """Return the disk space of `folder` in bytes; stops counting beyond `enough`."""
+    """Return the disk space that `folder` uses in bytes. Counting stops above `enough` bytes."""
     used = 0
     folders = [folder]
     while folders and used <= enough:
@@ -382,5 +408,6 @@ def _change_owner(folder: Path, user: int) -> None:
     for place, _, names in os.walk(folder):
         os.chown(place, user, user, follow_symlinks=False)
         for path in (Path(place, name) for name in names):
-            if path.lstat().st_nlink == 1:  # else it is only lent, to be read
+            # A hard link is shared with the cache and must stay read-only.
+            if path.lstat().st_nlink == 1:
                 os.chown(path, user, user, follow_symlinks=False)

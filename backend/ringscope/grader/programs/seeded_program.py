@@ -41,22 +41,23 @@ from ringscope.scenario import load_scenario, shipped
 
 #: The limits are the defaults of `grade-program`.
 _OPTIONS = BatchOptions.of(kind=None, runs=1, skeleton=None, keep=None)
-#: A usual run of a store takes half of this. A full network makes a run ten times slower.
+#: The time budget per run, in seconds. A typical run of a store takes half of this, but a full
+#: network makes a run ten times slower.
 _SECONDS_PER_RUN = 0.7
 
 
 class SeededProgram:
-    """A copy of a folder in a temporary sandbox. Use it as a context manager.
+    """A context manager that builds a copy of a C++ folder in a sandbox, and runs it with seeds.
 
-    Entering it, and all its methods, raise `GraderError`, `IntakeError` or `OSError` if the machine
-    is to blame for a failure.
+    Entering the context and all methods raise `GraderError`, `IntakeError` or `OSError` if the
+    machine causes a failure.
 
     Args:
-        files: The files of the folder, with its Makefile at the top.
+        files: The files of the folder, with the Makefile at the top level.
         jobs: How many commands may run at the same time.
 
     Attributes:
-        sources: The folder with the copy, which no command changes.
+        sources: The folder with the copy. Builds and runs do not change it.
     """
 
     def __init__(self, files: Files, jobs: int) -> None:
@@ -90,7 +91,7 @@ class SeededProgram:
         self._cleanup.close()
 
     def build(self) -> Build:
-        """Run `make clean` and `make`. Errors in the code are part of the result."""
+        """Run `make clean` and `make`. Compiler errors are returned in the result, not raised."""
         sandbox, objects = self._base / "build", self._object_cache("objects")
         # The course's make runs one command at a time, and a sloppy Makefile may rely on that.
         for jobs in dict.fromkeys((self._jobs, 1)):
@@ -103,10 +104,10 @@ class SeededProgram:
         return built
 
     def run_all(self, wanted: Sequence[tuple[str, int]]) -> Iterator[ProgramRun | None]:
-        """Yield a run for each pair of a course scenario's name and a seed, in order.
+        """Run each (scenario name, seed) pair in parallel, and yield the results in order.
 
-        Once a run has failed, further ones only show how often that happens. So if the runs are
-        slow, those that have not started are skipped, and None is yielded for them.
+        Once a run has lost points, further runs only show how often that happens. So if the runs
+        are slow, those that have not started yet are skipped, and None is yielded for them.
         """
         has_failed, seconds_left = False, _SECONDS_PER_RUN * len(wanted)
 
@@ -131,7 +132,10 @@ class SeededProgram:
             remove(sandbox)
 
     def find_crash(self, name: str, seed: int, last_tick: int) -> CrashReport | None:
-        """Repeat a crashed run with sanitizers; return the student's lines that they report."""
+        """Repeat a run that crashed at `last_tick` with sanitizers, to find the faulty lines.
+
+        Returns None if the sanitizers report no line of the student's code.
+        """
         install_scenarios(self.sources, [self._test(name).scenario])
         reports = find_crash(
             self.sources,
@@ -156,7 +160,7 @@ class SeededProgram:
         return ObjectCache(self._base / name, toolchain, map_units)
 
     def _share_clock(self) -> Path:
-        """Compile the clock, and return the path at which commands find its object file."""
+        """Compile `driver/clock.cpp`, and return the path of its object file inside the sandbox."""
         source = DRIVER / "clock.cpp"
         texts = [file.read_bytes() for file in (source, DRIVER / "system.h")]
         command = [*self._compiler.command, "-fPIC", "-c", str(source)]

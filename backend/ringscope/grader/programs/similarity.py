@@ -1,4 +1,4 @@
-"""Finds C++ solutions that share most of their code, whatever its layout, comments and names."""
+"""Find C++ solutions that share most of their code, ignoring layout, comments and names."""
 
 import re
 from collections import Counter, defaultdict
@@ -10,12 +10,13 @@ import msgspec
 
 #: Solutions are compared by their sequences of this many tokens.
 SEQUENCE = 12
-#: Two solutions are similar if the other one has more than this share of the shorter one.
+#: Two solutions are similar if more than this fraction of the shorter one is also in the other.
 SIMILAR = 0.6
-#: A solution with fewer sequences of its own, some twenty lines, can resemble another by chance.
+#: The minimum number of sequences outside the template, which is about twenty lines. A shorter
+#: solution can resemble another one by chance.
 MIN_SEQUENCES = 200
 
-#: Comments and literals may be unclosed, so that no text is scanned twice.
+#: The pattern also accepts unclosed comments and literals, so that no text is scanned twice.
 _TOKEN = re.compile(
     r"""//[^\n]* | /\*.*?(?:\*/|\Z) | \bthis\s*-> | \bstd\s*:: | [{}]
     | (?P<literal>"(?>(?:\\.|[^"\\\n])*)"? | '(?>(?:\\.|[^'\\\n])*)'? | \d[\w.']*)
@@ -23,7 +24,8 @@ _TOKEN = re.compile(
     | (?P<sign>-> | :: | \S)""",
     re.DOTALL | re.VERBOSE,
 )
-#: Names that a copy cannot change: the commonest of the language, its library and the framework.
+#: Common names from the language, its library and the framework. Someone who copies code cannot
+#: rename them, so they are kept. All other names are treated as equal.
 _FIXED = re.compile(
     "auto|bool|break|case|char|const|continue|delete|do|else|false|for|if|int|long|new|return|short"
     "|sizeof|switch|true|void|while|at|begin|clear|empty|end|erase|find|first|free|insert|malloc"
@@ -33,7 +35,10 @@ _FIXED = re.compile(
 
 
 class SimilarPair(msgspec.Struct, frozen=True):
-    """Two solutions by name.  `share`: the part of the shorter one that both have, up to 1."""
+    """The names of two similar solutions.
+
+    `share` is the fraction of the shorter solution that also occurs in the other, from 0 to 1.
+    """
 
     first: str
     second: str
@@ -41,7 +46,11 @@ class SimilarPair(msgspec.Struct, frozen=True):
 
 
 def fingerprint(source: str) -> frozenset[int]:
-    """Return the hashes of the token sequences of C++ code; they are the same in every process."""
+    """Return the hashes of all sequences of `SEQUENCE` tokens in the C++ code `source`.
+
+    Comments, layout, literals and the student's own names do not affect the result. The hashes are
+    the same in every process.
+    """
     tokens = [
         token[0] if token.lastgroup == "sign" or _FIXED.fullmatch(token[0]) else token.lastgroup
         for token in _TOKEN.finditer(source)
@@ -56,14 +65,17 @@ def fingerprint(source: str) -> frozenset[int]:
 def similar_pairs(
     solutions: Mapping[str, frozenset[int]], template: frozenset[int] = frozenset()
 ) -> list[SimilarPair]:
-    """Return the similar ones among the fingerprints of one assignment, the most alike first.
+    """Return the pairs of similar solutions, with the most similar pair first.
 
-    template: the fingerprint of the code that all were given.  Without it, that is what more than
-    half of the solutions have, so it takes at least four to find a pair.
+    Comparing all pairs would be slow, so we use prefix filtering. A solution that is similar to a
+    longer one must share one of its rarest sequences with it. Independent solutions almost never
+    share those, so few pairs are compared, and no similar pair is missed.
 
-    A solution that is similar to a longer one shares one of its rarest sequences with it (prefix
-    filtering).  No other solution has those of independent work, so few pairs are compared, and
-    none is missed.
+    Args:
+        solutions: The `fingerprint` of each solution of one assignment, by name.
+        template: The fingerprint of the code that all students were given, which is ignored. By
+            default, it is inferred as the sequences that more than half of the solutions have. Then
+            a pair can only be found among at least four solutions.
     """
     frequency = Counter(chain.from_iterable(solutions.values()))
     given = template or {one for one, times in frequency.items() if 2 * times > len(solutions)}

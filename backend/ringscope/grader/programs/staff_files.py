@@ -1,4 +1,4 @@
-"""Checks the staff's files before any student is graded, so that their faults cost no points."""
+"""Check the staff's skeleton and MP1 before grading, so their defects cost students no points."""
 
 import re
 from collections.abc import Callable, Mapping, Sequence
@@ -18,14 +18,16 @@ from ringscope.grader.programs.submissions import (
 from ringscope.grader.programs.workspace import source_text
 from ringscope.intake import IntakeError
 
-#: Builds files, and runs them once if asked to; returns the build and what the run has printed.
+#: A function that builds files, and runs the program once if its second argument is true. It
+#: returns the build and the last lines that the run printed.
 TryFiles = Callable[[Files, bool], tuple[Build, Sequence[str]]]
 
-#: An error in the code that students write, which a skeleton may leave unfinished.
+#: Matches a build error in the code that students write, which a skeleton may leave unfinished.
 _OF_STUDENT = re.compile(r"MP[12]Node(\.cpp|::|['’])")
 _UPDATE_RING = re.compile(r"(?m)^\s*void\s+MP2Node::updateRing\s*\([^)]*\)\s*\{")
 _NO_RING, _RING = "ringscope: no ring", "ringscope: ring"
-#: Replaces what `updateRing` does. The keys are created at tick 100, and need three replicas.
+#: C++ that replaces the behaviour of `updateRing`, to print whether MP1 has found enough members.
+#: The keys are created at tick 100, and each needs three replicas.
 _PROBE = f"""
 if (par->getcurrtime() >= 99 && memberNode->memberList.size() < 3) {{
     fputs("{_NO_RING}\\n", stderr); exit(0);
@@ -33,7 +35,7 @@ if (par->getcurrtime() >= 99 && memberNode->memberList.size() < 3) {{
 if (par->getcurrtime() >= 100) {{ fputs("{_RING}\\n", stderr); exit(0); }}
 return;
 """
-#: Without a skeleton, the staff's MP1 is tried in the frameworks of this many students.
+#: Without a skeleton, the staff's MP1 is tested with the framework files of this many students.
 _MAX_FRAMEWORKS = 3
 
 
@@ -51,7 +53,7 @@ class _Source(NamedTuple):
 def check_assignment(
     kind: Assignment | None, maxima: Mapping[Assignment, int], skeleton: Skeleton
 ) -> None:
-    """Raise `IntakeError` if the tests or the skeleton are not for the assignment `kind`."""
+    """Raise `IntakeError` if the assignment `kind` has no tests, or the skeleton is for another."""
     kinds = [kind] if kind else [named for named in skeleton if named]
     if kinds and not any(maxima[named] for named in kinds):
         raise IntakeError(f"--tests has no test for {kinds[0].upper()}; add one, or change --kind")
@@ -64,7 +66,10 @@ def check_assignment(
 def check_staff_files(
     submissions: Sequence[Submission], skeleton: Skeleton, staff_mp1: Files, try_files: TryFiles
 ) -> None:
-    """Raise `IntakeError` if the skeleton does not build, or the staff's MP1 serves no store."""
+    """Raise `IntakeError` if the skeleton does not build, or the staff's MP1 is unusable.
+
+    The staff's MP1 must build with the skeleton, and must fill the member list that a store reads.
+    """
     programs = [one for one in submissions if one.files and not one.is_node]
     for files in skeleton.values() if programs else ():
         built, _ = try_files(files, False)
@@ -92,7 +97,10 @@ def check_staff_files(
 
 
 def _probe(files: Files) -> Files:
-    """Return a store that only reports whether its MP1 knows enough members."""
+    """Return a modified MP2Node.cpp that only prints whether MP1 has found enough members.
+
+    The result is empty if `files` have no `updateRing` to modify.
+    """
     name = SOLUTION["mp2"]
     code = source_text(files[name]) if name in files else ""
     probed = _UPDATE_RING.sub(lambda found: found[0] + _PROBE, code)

@@ -1,4 +1,9 @@
-"""A store runs on an MP1.  This tells whether it has one, and lends it that of the staff."""
+"""Grade a student's key-value store (MP2) on the staff's membership protocol (MP1).
+
+A store gets its peers from MP1, so a missing or broken MP1 makes even a correct store fail. This
+module detects a missing MP1, substitutes the staff's files, and selects the better of the two
+grades. It also keeps the staff's code out of the student's report.
+"""
 
 import re
 from collections.abc import Collection, Iterator, Sequence
@@ -21,22 +26,27 @@ from ringscope.phrasing import pluralize
 from ringscope.testcases import CPP_MAIN, solutions_among
 
 _MP1_FILES = (CPP_MAIN, "MP1Node.h")
-#: The methods that the template leaves to the student, and their bodies there, without blanks.
+#: The methods that students must write. `_EMPTY_BODY` matches such a method in the template, once
+#: whitespace is removed.
 _TO_WRITE = {"MP1Node::recvCallBack", "MP1Node::nodeLoopOps"}
 _EMPTY_BODY = re.compile(r"[^{]*\{(return\w*;)?\}")
-#: A larger file, in bytes, is not read to find out whether it is the template.
+#: The size in bytes above which a file is assumed not to be the template, without reading it.
 _MAX_TEMPLATE = 50_000
 _NOT_HANDED_IN = f"{CPP_MAIN} was not handed in"
 _CURE = "A store learns its peers from MP1, so hand in your finished MP1Node.cpp and MP1Node.h."
 
 
 def home_of_mp1(path: Path) -> Path:
-    """Return the folder or archive that the staff have named, perhaps by one of its files."""
+    """Return the folder of `path` if it names an `MP1Node` file, and otherwise `path` itself."""
     return path.parent if path.name in _MP1_FILES else path
 
 
 def read_staff_mp1(path: Path | None) -> Files:
-    """Return the `MP1Node` files at `path`, with their own headers; raises `IntakeError`."""
+    """Return the staff's `MP1Node` files from a folder or archive, with the headers they include.
+
+    The course's framework files are omitted. The result is empty if `path` is None. Raises
+    `IntakeError` if the MP1 is missing, ambiguous or still the blank template.
+    """
     if path is None:
         return {}
     try:
@@ -65,7 +75,10 @@ def read_staff_mp1(path: Path | None) -> Files:
 
 
 def is_blank(files: Files) -> bool:
-    """Return whether they have an MP1 that handles no message, sends none and logs no member."""
+    """Return whether MP1Node.cpp is still the blank template, or false if the file is missing.
+
+    It is blank if the two methods that students must write are empty and it never logs a join.
+    """
     if CPP_MAIN not in files or files[CPP_MAIN].size > _MAX_TEMPLATE:
         return False
     code = without_comments(source_text(files[CPP_MAIN]))
@@ -74,20 +87,25 @@ def is_blank(files: Files) -> bool:
 
 
 def name_with_staff_mp1(name: str) -> str:
-    """Return the name under which the logs of a submission's runs on the staff's MP1 are kept."""
+    """Return the name that the submission `name` has when it runs on the staff's MP1.
+
+    The logs of those runs are saved under this name.
+    """
     return f"{name}/staff-mp1"
 
 
 def with_staff_mp1(store: Submission, staff: Files) -> Submission:
-    """Return a submission with the staff's MP1 in place of its own."""
+    """Return a copy of the submission `store` in which the staff's MP1 replaces the student's."""
     name = name_with_staff_mp1(store.name)
     return store._replace(name=name, files={**store.files, **staff}, lent=tuple(staff))
 
 
 def explained(store: Submission, files: Files, found: ProgramResults) -> ProgramResults:
-    """Return the results of a store that was built from `files`, with the part of MP1 in them.
+    """Adjust the results of a store that was built from `files` for the MP1 that it used.
 
-    Without an MP1 it fails in its own code or in the course's, which is not to blame.
+    If the MP1 is missing or blank, the lost points are attributed to that, and not to the code in
+    which the store happened to fail. If it is the staff's MP1, warnings about those files and
+    quotations from them are removed.
     """
     built = found.build
     if store.lent:
@@ -106,7 +124,7 @@ def explained(store: Submission, files: Files, found: ProgramResults) -> Program
 
 
 def _silent_about(built: Build, names: Collection[str]) -> Build:
-    """Return a build without warnings about files that the student has not written, or quotes."""
+    """Return a copy of the build without warnings about the files `names` or quotes from them."""
     warnings, slips = (
         tuple(one for one in told if not _is_about(one, names))
         for told in (built.warnings, built.slips)
@@ -129,7 +147,7 @@ def _is_about(line: str, names: Collection[str]) -> bool:
 
 
 def _without_quotes(lines: Sequence[str], secret: Collection[str]) -> Iterator[str]:
-    """Yield a compiler's output without the lines that it quotes from these files."""
+    """Yield the compiler's output, except for source lines that it quotes from `secret` files."""
     is_secret = False
     for line in lines:
         is_secret = _is_about(line, secret) or (is_secret and line.startswith(" "))
@@ -138,7 +156,10 @@ def _without_quotes(lines: Sequence[str], secret: Collection[str]) -> Iterator[s
 
 
 def better_grade(own: ProgramGrade, lent: ProgramGrade) -> ProgramGrade:
-    """Return the grade that counts, of a store as it was handed in and on the staff's MP1."""
+    """Return the better of a store's two grades, with a note that explains the choice.
+
+    `own` is the grade with the student's MP1, and `lent` is the grade with the staff's MP1.
+    """
     is_better = (lent.points, lent.built) > (own.points, own.built)
     if is_better or (own.lacks_mp1 and lent.points == own.points):
         note = f"Graded on the staff's MP1, since it has {_describe_own(own)}."
@@ -161,7 +182,10 @@ def _describe_own(own: ProgramGrade) -> str:
 
 
 def doubted(grade: ProgramGrade, lent: ProgramGrade, staff: Files) -> ProgramGrade:
-    """Return `grade`, in doubt if the build on the staff's MP1 has failed in their files."""
+    """Return `grade`, marked as doubtful if the build for `lent` failed in the staff's files.
+
+    `lent` is the grade of the same store on the staff's MP1, whose files are `staff`.
+    """
     if grade.doubt or not _is_about(lent.error, staff):
         return grade
     doubt = f"the staff's MP1 must build with the unchanged framework, and does not ({lent.error})"

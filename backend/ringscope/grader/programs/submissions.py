@@ -1,4 +1,9 @@
-"""Finds the programs of a class in folders and archives, and the student who handed in each."""
+"""Find the programs of a class in folders and archives, and determine who submitted each.
+
+An input may be one submission, a folder of submissions, or a download from a learning platform.
+`find_class` is the entry point. `_Layout` locates the programs in one input, and `Owners` assigns
+them to students.
+"""
 
 import re
 from collections import defaultdict
@@ -28,37 +33,41 @@ from ringscope.intake.trees import parent_of, upwards
 from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES as SUBMITTED_FILES
 from ringscope.phrasing import blank_unprintable, join_words
 
-#: By their paths in a folder.
+#: Files by their relative paths.
 Files = Mapping[str, UserFile]
-#: The files that a course gives out, by assignment; None: they do not show which one it is.
+#: The original files that a course gives to students, by assignment. The key is None if the
+#: assignment cannot be determined from the files.
 Skeleton = Mapping[Assignment | None, Files]
-#: What a course takes: programs that make builds, nodes, or both; auto: with a skeleton, no nodes.
+#: The submissions that a course accepts: programs built by make, Python nodes, or both. "auto"
+#: means "cpp" if there is a skeleton, and "any" otherwise.
 Language = Literal["auto", "cpp", "python", "any"]
 
-#: The file that solves each assignment.
+#: The file that contains the student's solution for each assignment.
 SOLUTION: Mapping[Assignment, str] = {"mp1": "MP1Node.cpp", "mp2": "MP2Node.cpp"}
 MAKEFILES = ("GNUmakefile", "makefile", "Makefile")
-#: A folder that has this one is a grade book.
+#: The name of the subfolder that marks a folder as a grade book.
 BOOK_STATE = ".ringscope-book"
-#: Names of folders for one assignment of a student.
+#: Matches the name of a folder that contains one assignment of a student.
 _ASSIGNMENT = re.compile(r"mp[12]\b|mp[12]_", re.IGNORECASE)
 #: The folder into which the course's script unpacks its own copy of the template.
 _OF_COURSE = re.compile(r"mp[12]-regen-data\b")
 _LIKE_A_SOLUTION = re.compile(r"mp[12]node", re.IGNORECASE)
-#: The most files that a message names.
+#: The maximum number of files that a message lists.
 _NAMED = 8
 
 
 class Submission(NamedTuple):
-    """What a student handed in for one assignment.
+    """The files that a student submitted for one assignment.
 
-    name: unique in its batch.
-    folder: where it is, for messages; archives count as folders.
-    kind: the assignment, if files or skeleton show it.
-    is_node: its first file is a node in Python, which needs the others.
-    problem: why it cannot be built, "" if that is not known yet.
-    lent: those of its files that are the staff's, and that no report may quote.
-    doubt: why it may be worth more than its files earn, such as an archive that cannot be opened.
+    Attributes:
+        name: A name that is unique within the batch.
+        folder: The location of the files, for messages. Archives are shown like folders.
+        kind: The assignment, or None if neither the files nor the skeleton determine it.
+        is_node: Whether this is a Python node. If so, the first of `files` defines the node.
+        problem: Why the submission cannot be built, or "" if no reason is known yet.
+        lent: The files that come from the staff. No report may quote them.
+        doubt: Why the student may deserve more points than these files earn, such as an archive
+            that cannot be opened.
     """
 
     name: str
@@ -74,7 +83,7 @@ class Submission(NamedTuple):
 
 
 class FoundClass(NamedTuple):
-    """The submissions of one student or of many, and the account of all else that was there."""
+    """The submissions of one or more students, with an inventory of all that was not matched."""
 
     submissions: list[Submission]
     inventory: Inventory = Inventory()
@@ -82,11 +91,14 @@ class FoundClass(NamedTuple):
 
     @property
     def students(self) -> int:
-        """The number of those who handed in; a group is one."""
+        """The number of students who submitted work. A group counts as one."""
         return len({one.student[:2] for one in self.submissions})
 
     def with_roster(self, roster: Roster | None) -> "FoundClass":
-        """Return it with the students of `roster`, and with the missing and the unknown."""
+        """Return a copy in which the students are matched with `roster`.
+
+        The inventory of the copy lists the students who are missing or not on the roster.
+        """
         handed_in = (one.student for one in self.submissions)
         inventory, known = self.inventory.with_roster(roster, handed_in)
         submissions = [one._replace(student=known[one.student]) for one in self.submissions]
@@ -100,11 +112,20 @@ def find_class(
     language: Language = "auto",
     roster: Path | None = None,
 ) -> FoundClass:
-    """Return the submissions in `folders`: submissions or classes, also as archives.
+    """Find all submissions in `folders`, and the student who submitted each.
 
-    skeleton: the assignment's original files, if submissions are without them.
-    student: who handed in all of it; then even an empty folder is a submission.
-    Each student of a class has one, even if nothing can be built.  Raises `IntakeError`.
+    Every student in a class gets a submission, even if there is nothing to build.
+
+    Args:
+        folders: Folders or archives, each with one submission or with those of a class.
+        skeleton: The assignment's original files, for submissions that do not include them.
+        student: The student who submitted everything. If given, even an empty folder counts as a
+            submission.
+        language: Which kinds of submission the course accepts.
+        roster: The table of the enrolled students.
+
+    Raises:
+        IntakeError: The skeleton or the roster is invalid, or no folder has a submission.
     """
     given, enrolled = read_skeleton(skeleton), read_roster(roster) if roster else None
     index, tables = RosterIndex(enrolled), [roster] if roster else []
@@ -117,8 +138,10 @@ def find_class(
             if not (student or layout.programs[""] or _is_one_archive(folder, here)):
                 errors.append(_refuse_empty(folder, given))
         except IntakeError as error:
-            here = FoundClass([], Inventory(unassigned=[folder.name]))  # as by `class/*`
-            if ARCHIVE_ENDING.search(folder.name):  # one student's, which must not stop the others
+            # A stray file or folder can be an input if the user writes `class/*`.
+            here = FoundClass([], Inventory(unassigned=[folder.name]))
+            # This is one student's broken archive, which must not stop the grading of the others.
+            if ARCHIVE_ENDING.search(folder.name):
                 name, why = without_ending(folder.name), str(error)
                 who = Student(student or name, "", "")
                 here = FoundClass([Submission(name, folder, who, {}, problem=why, doubt=why)])
@@ -151,12 +174,16 @@ def _is_one_archive(path: Path, found: FoundClass) -> bool:
 def find_submissions(
     folders: Sequence[Path], skeleton: Path | None, student: str | None = None
 ) -> list[Submission]:
-    """Return only the submissions of `find_class`."""
+    """Return the submissions in `folders`. This is a shortcut for `find_class`."""
     return find_class(folders, skeleton, student).submissions
 
 
 def read_skeleton(path: Path | None) -> Skeleton:
-    """Return the skeleton in a folder or archive, which may have a folder for each assignment."""
+    """Read the assignment's original files from a folder or archive.
+
+    There may be a subfolder for each assignment. The result is empty if `path` is None. Raises
+    `IntakeError` if there is no Makefile, or if several folders are for the same assignment.
+    """
     if path is None:
         return {}
     layout = _Layout(_open(path), {}, "the staff")
@@ -173,7 +200,7 @@ def read_skeleton(path: Path | None) -> Skeleton:
 def submissions_in(
     tree: FileTree, origin: Path, skeleton: Skeleton, student: str | None = None
 ) -> list[Submission]:
-    """Return only the submissions of `class_in`."""
+    """Return the submissions in an opened `tree`. This is a shortcut for `class_in`."""
     return class_in(tree, origin, skeleton, student).submissions
 
 
@@ -185,7 +212,7 @@ def class_in(
     language: Language = "auto",
     roster: Roster | None = None,
 ) -> FoundClass:
-    """Return the submissions in the tree of `origin`; see `find_class`."""
+    """Find the submissions as `find_class` does, but in a `tree` already read from `origin`."""
     layout = _Layout(tree, skeleton, student)
     if student is None and not layout.programs[""]:
         raise _refuse_empty(origin, skeleton)
@@ -203,7 +230,7 @@ def _refuse_empty(origin: Path, skeleton: Skeleton) -> IntakeError:
 
 
 def files_found(files: Files) -> str:
-    """Return the end of a sentence for a student who handed in the wrong files."""
+    """Return a phrase that lists `files` for an error message, such as "found: a.cpp and b.h"."""
     if not files:
         return "no file was found"
     names = sorted(files, key=lambda path: (not _LIKE_A_SOLUTION.search(path), path))
@@ -211,7 +238,10 @@ def files_found(files: Files) -> str:
 
 
 def _in_language(own: Sequence[Submission], language: Language) -> list[Submission]:
-    """Return those of one student that the course takes; if there are none, one with a problem."""
+    """Return those of one student's submissions that are in a language that the course accepts.
+
+    If there are none, the first submission is returned with a `problem`.
+    """
     taken = [one for one in own if language == "any" or one.is_node == (language == "python")]
     if len(taken) == len(own):
         return taken
@@ -231,7 +261,10 @@ def _with_unique_names(found: Sequence[Submission]) -> list[Submission]:
 
 
 def assignment_of(files: Files) -> Assignment | None:
-    """Return the assignment of a program, from its sources, or else from its scenarios."""
+    """Infer a program's assignment from the names of its sources, or else from its scenarios.
+
+    Returns None if neither determines the assignment.
+    """
     for kind in reversed([*SOLUTION]):
         if SOLUTION[kind] in files or SOLUTION[kind].replace(".cpp", ".h") in files:
             return kind
@@ -244,7 +277,10 @@ def assignment_of(files: Files) -> Assignment | None:
 
 
 def unique_name(name: str, taken: set[str]) -> str:
-    """Return `name`, with a number if it is `taken`, to which it is added; case is ignored."""
+    """Return `name`, with a suffix such as "-2" if it is in `taken`, ignoring case.
+
+    The case-folded result is added to `taken`.
+    """
     free, number = name, 1
     while free.casefold() in taken:
         number += 1
@@ -254,16 +290,18 @@ def unique_name(name: str, taken: set[str]) -> str:
 
 
 class _Layout:
-    """Where a tree has programs: nodes, and the outermost folders with a Makefile.
+    """Locates the programs in a file tree: Python nodes, and outermost folders with a Makefile.
 
-    With a skeleton, a solution's file stands for the Makefile.  `student`: who made all of it.
+    If there is a skeleton, a file such as MP1Node.cpp marks a program instead of a Makefile. If
+    `student` is given, all programs belong to that student.
     """
 
     def __init__(self, files: FileTree, skeleton: Skeleton, student: str | None) -> None:
         self.tree = tree = by_student(files)
         self._skeleton, self._student = skeleton, student
         markers = SUBMITTED_FILES if skeleton else MAKEFILES
-        #: By folder: the programs, files, and folders or nodes in it.
+        #: For each folder, the programs in it at any depth. `_files` lists its files in the same
+        #: way, and `_children` lists its direct subfolders and nodes.
         self.programs: dict[str, list[str]] = defaultdict(list)
         self._files: dict[str, list[str]] = defaultdict(list)
         self._children: dict[str, list[str]] = defaultdict(list)
@@ -280,7 +318,8 @@ class _Layout:
             self._children[parent_of(path)].append(path)
         solving = nodes | {path for path in paths if basename(path) in SOLUTION.values()}
         solved = marked & {path if path in nodes else parent_of(path) for path in solving}
-        if student is None:  # a stray source beside the students does not make them one
+        # A stray source file in a class's folder must not turn that folder into one submission.
+        if student is None:
             holding = {above for path in solved for above in upwards(path)}
             marked -= {one for one in marked if self._holds_students(one, one in solved, holding)}
         for path in sorted(marked):
@@ -289,7 +328,12 @@ class _Layout:
                     self.programs[folder].append(path)
 
     def _holds_students(self, folder: str, is_solved: bool, holding: set[str]) -> bool:
-        """`is_solved`: it has a solution itself; `holding`: the folders with one in them."""
+        """Return whether `folder` contains the folders of several students, and is no submission.
+
+        Args:
+            is_solved: Whether `folder` itself directly contains a solution.
+            holding: All folders that contain a solution at any depth.
+        """
         if not self.tree.students.keys().isdisjoint(upwards(folder)):
             return False
         children = [one for one in self._children[folder] if one in self.tree.folders]
@@ -301,7 +345,7 @@ class _Layout:
         return is_class or folder in self._above_students
 
     def find_class(self, origin: Path, language: Language, roster: RosterIndex) -> FoundClass:
-        """Return a submission for each program, and one for each student who has none."""
+        """Return a submission for each program, and one for each student without a program."""
         if language == "auto":
             language = "cpp" if self._skeleton else "any"
         owners = {"": Student(self._student, "", "")} if self._student else {}
@@ -310,7 +354,7 @@ class _Layout:
         for folder, who in owners.items():
             who = who._replace(name=blank_unprintable(who.name), id=blank_unprintable(who.id))
             paths = self.programs[folder] or [folder]
-            if language == "python":  # also a node inside a folder of C++
+            if language == "python":  # Also accept a node inside a folder of C++.
                 paths = sorted({*paths, *self._nodes.mains.intersection(self._files[folder])})
             own = [self.submission(path, origin, who, folder) for path in paths]
             own = _in_language([one._replace(name=one.name or label) for one in own], language)
@@ -319,7 +363,11 @@ class _Layout:
         return FoundClass(_with_unique_names(found), inventory)
 
     def owned(self, rows: Sequence[str], found: Sequence[Submission]) -> list[str]:
-        """Return the paths that belong to these rows; a single one owns the notes beside it."""
+        """Return the paths that belong to a student, so that they are not reported as unassigned.
+
+        These are the students' paths `rows` and the files that nodes need. If there is only one
+        student, other files such as notes count too, unless they look like someone else's work.
+        """
         used = {id(file) for one in found if one.is_node for file in one.files.values()}
         owned = [*rows, *(path for path, file in self.tree.files.items() if id(file) in used)]
         if len(rows) != 1 or self.tree.downloads:
@@ -334,7 +382,7 @@ class _Layout:
         ]
 
     def files(self, path: str) -> Files:
-        """Return the files of a folder."""
+        """Return all files below the folder `path`, by their paths relative to that folder."""
         return {one[len(path) :].lstrip("/"): self.tree.files[one] for one in self._files[path]}
 
     def _fit(self, programs: Sequence[str]) -> bool:
@@ -347,7 +395,7 @@ class _Layout:
         return assignment_of(self.files(program)) or (named[0][:3].lower() if named else None)
 
     def _list_doubts(self, path: str, files: Files) -> Iterator[str]:
-        """Yield why the sources of a submission may hold a solution that is not graded."""
+        """Yield the reasons to suspect that `files` contain a solution that will not be graded."""
         for solution in SOLUTION.values():
             like = re.compile(rf"(?i){solution.removesuffix('.cpp')}[^/]*\.cpp(\.txt)?$")
             found = [name for name in files if like.search(name) and not _OF_COURSE.match(name)]
@@ -358,9 +406,9 @@ class _Layout:
                 yield f"{found[0]} is not graded; it must be {solution} in the submission's folder"
 
     def submission(self, path: str, origin: Path, student: Student, home: str) -> Submission:
-        """Return the submission at `path`; one that is alone in an archive has the name of that.
+        """Return the submission for the program at `path`, which is in the student's folder `home`.
 
-        home: the student's folder.
+        A program that is alone in an archive is named after the archive.
         """
         archives = (up for up in upwards(path) if ARCHIVE_ENDING.search(up or origin.name))
         shown = next((up for up in archives if self.programs[up] == [path]), path)
@@ -371,14 +419,15 @@ class _Layout:
         copies = [one for one in dict.fromkeys(inner) if one and not _OF_COURSE.match(one)]
         if "" in inner and copies:
             notes.append(f"Not graded: the sources in {join_words(copies, _NAMED)}.")
-        # An archive inside a complete project is no further submission.
+        # An archive inside a complete project is not treated as another submission.
         is_project = "" in inner and any(name in files for name in MAKEFILES)
         closed = [
             f"{basename(archive)} was not opened: {why}"
             for archive, why in self.tree.problems.items()
             if home in upwards(archive) and not (is_project and path in upwards(archive))
         ]
-        # The only student of an autograder reads the reason for 0 points, and hands in again.
+        # With a single given student, as in an autograder, no staff need to step in. The student
+        # reads why there are no points, and submits again.
         doubts = [*closed, *(() if self._student else self._list_doubts(path, files))]
         return Submission(
             name=without_ending(shown),
@@ -394,7 +443,10 @@ class _Layout:
 
 
 def _for_skeleton(own: Sequence[Submission], skeleton: Skeleton) -> list[Submission]:
-    """Return what one student has for the assignments of a skeleton; a folder may serve both."""
+    """Select one student's submissions for the assignments that `skeleton` covers.
+
+    One folder may become a submission for both assignments.
+    """
     only = next(iter(skeleton)) if len(skeleton) == 1 else None
     found = [one._replace(kind=only) for one in own if one.is_node]
     for kind in (kind for kind in TESTS if kind in skeleton):
@@ -414,7 +466,8 @@ def _open(path: Path, only: Sequence[str] = (), tables: Sequence[Path] = ()) -> 
     is_source = path.name in SUBMITTED_FILES or path.suffix == ".py"
     if path.is_file() and [*tree.files] == [path.name] and not is_source:
         raise IntakeError(f"{path}: is neither a folder nor a zip")
-    for book in path.glob(f"*/{BOOK_STATE}"):  # a student's folder may have been a book, too
+    # Skip grade books, unless they have sources: a student's folder may have been used as a book.
+    for book in path.glob(f"*/{BOOK_STATE}"):
         names = (one.name for one in book.parent.rglob("*"))
         if not any(name.endswith((*MAKEFILES, *SUBMITTED_FILES, ".py")) for name in names):
             tree.discard(book.parent.name)

@@ -1,4 +1,8 @@
-"""Lets a Makefile build with the grader's compiler and its tolerances, whichever it names."""
+"""Make a Makefile use the grader's compiler and flags, whichever compiler the Makefile names.
+
+Makefiles specify the compiler and its flags in many ways. So instead of editing them, we put
+wrapper scripts with names such as `g++` at the front of PATH.
+"""
 
 import shlex
 from collections.abc import Sequence
@@ -14,19 +18,22 @@ from ringscope.grader.programs.sandbox import (
 )
 from ringscope.nodes.cpp.compiler import DEFAULT_STANDARD, Compiler, compiler_commands
 
-#: Stands in for a compiler, since Makefiles name theirs and its flags in many ways.
+#: The template of a wrapper script. It removes its own folder from PATH and runs the real compiler.
 _STAND_IN = """#!/bin/sh
 PATH=${{PATH#*:}}
 {before} "$@" {after}
 """
 _OF_CPP, _OF_C = ("g++", "c++", "clang++"), ("gcc", "cc", "clang")
 _WITH_STAND_INS = ("/bin/sh", "-c", 'PATH="$PWD/../bin:$PATH"; exec "$@"', "sh")
-#: The file that a stand-in for C++ leaves beside itself.
+#: The file that a C++ wrapper creates in its folder, to record that it was called.
 _USED = "used"
 
 
 def compiler_in(sandbox: Path, run: Runner, limits: SandboxLimits) -> Compiler | None:
-    """Return the compiler that commands find in a sandbox, which is made and removed here."""
+    """Return the first C++ compiler that works inside a sandbox, or None if none does.
+
+    The folder `sandbox` is created for this test, and removed afterwards.
+    """
     new_sandbox(sandbox)
     printed = sandbox.with_suffix(".txt")
     try:
@@ -39,7 +46,11 @@ def compiler_in(sandbox: Path, run: Runner, limits: SandboxLimits) -> Compiler |
 
 
 def with_compiler(run: Runner, compiler: Compiler | None, flags: str = "") -> Runner:
-    """Return a runner whose commands compile C++ with `compiler`, and C and C++ with `flags`."""
+    """Wrap `run` so that commands which call g++, c++ or clang++ use `compiler` instead.
+
+    `flags` are added to those calls, and to calls of a C compiler. If `compiler` is None, calls of
+    C++ compilers are not changed.
+    """
     scripts = {one: _STAND_IN.format(before=f"exec {one}", after=flags) for one in _OF_C if flags}
     if compiler:
         command = shlex.join([*compiler.command, DEFAULT_STANDARD])
@@ -50,7 +61,8 @@ def with_compiler(run: Runner, compiler: Compiler | None, flags: str = "") -> Ru
     def run_with(
         command: Sequence[str], sandbox: Path, limits: SandboxLimits, printed: Path
     ) -> CommandResult:
-        with suppress(FileExistsError):  # never write where an earlier command may have put links
+        # Write only into a new folder, because an earlier command may have put links in an old one.
+        with suppress(FileExistsError):
             (sandbox / "bin").mkdir()
             for name, text in scripts.items():
                 (sandbox / "bin" / name).write_text(text)
@@ -61,7 +73,7 @@ def with_compiler(run: Runner, compiler: Compiler | None, flags: str = "") -> Ru
 
 
 def has_compiled(sandbox: Path) -> bool:
-    """Return whether a command of `with_compiler` has used the compiler of C++."""
+    """Return whether a command run through `with_compiler` in `sandbox` used the C++ compiler."""
     with suppress(OSError):
         return (sandbox / "bin" / _USED).exists()
     return False

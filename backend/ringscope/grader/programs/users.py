@@ -1,6 +1,7 @@
-"""The users as whom a grader that is root runs programs; no two programs ever share one.
+"""Reserve Unix user ids under which students' programs run, if the grader runs as root.
 
-Limits count the processes of a user, and all of them are killed when a program ends.
+Programs that run at the same time must not share a user. The process limit applies per user, and
+all processes of the user are killed when a program ends.
 """
 
 import os
@@ -12,14 +13,18 @@ from threading import Lock
 
 from ringscope.grader.programs.mishaps import GraderError
 
-#: Unused according to systemd's list of user ids.
+#: The user ids to choose from. They are unused according to systemd's list of user ids.
 USERS = range(60600, 61112)
-#: Where all graders of a machine look for each other's locks; the first that works counts.
+#: The candidate folders for the locks that all graders on a machine share. The first usable one is
+#: taken.
 _PLACES = ("/run", "/var/run", "/tmp")
 
 
 class Users:
-    """A user for each slot, reserved by a lock until this is closed or its process ends."""
+    """Reserves a user id for each of the slots in which commands run concurrently.
+
+    A file lock holds each reservation until `close` is called or the process ends.
+    """
 
     def __init__(self) -> None:
         self._by_slot: dict[int, int] = {}
@@ -28,7 +33,10 @@ class Users:
         self.close = weakref.finalize(self, _close, self._locks)
 
     def of(self, slot: int) -> int | None:
-        """Return the user of a slot; None if the grader is not root.  Raises `GraderError`."""
+        """Return the user id for `slot`, reserving one on first use, or None if we are not root.
+
+        Raises `GraderError` if no user id can be reserved.
+        """
         if os.geteuid() != 0:
             return None
         with self._choosing:
@@ -37,7 +45,7 @@ class Users:
             return self._by_slot[slot]
 
     def _reserve(self) -> int:
-        import fcntl  # Windows has none, and grades logs
+        import fcntl  # Windows has no fcntl, but must be able to import the grader for logs.
 
         folder, taken = _lock_folder(), {*self._by_slot.values(), *users_with_processes()}
         for user in (user for user in USERS if user not in taken):
@@ -53,7 +61,7 @@ class Users:
 
 
 def users_with_processes() -> set[int]:
-    """Return the users who have a process on this machine, where the system shows that."""
+    """Return the ids of all users who have a process, or an empty set if there is no /proc."""
     found = set()
     with suppress(OSError), os.scandir("/proc") as entries:
         for entry in entries:

@@ -1,4 +1,4 @@
-"""What a command sees of this machine under bubblewrap: compilers and libraries, and no secret."""
+"""Decide what a command can see under bubblewrap: compilers and libraries, but no secrets."""
 
 import os
 import shutil
@@ -8,30 +8,30 @@ from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
 _SYSTEM = ("bin", "sbin", "lib", "lib32", "lib64", "libx32", "usr", "nix", "gnu")
-#: What compilers and interpreters need of /etc; the rest may hold the settings of a server.
+#: The parts of /etc that compilers and interpreters need. The rest may hold a server's settings.
 _OF_ETC = (
     "alternatives", "ld.so.*", "ld-musl*", "localtime", "passwd", "group", "os-release", "static",
     "clang*", "gcc*", "java*", "jvm*", "crypto-policies", "mono", "perl",
 )  # fmt: skip
-#: Where people keep files of their own within the system's.
+#: System folders that are always hidden, because people keep their own files in them.
 _NEVER = ("/usr/etc", "/usr/local/etc", "/usr/src", "/usr/local/src")
 _TOOLS = ("make", "g++", "gcc", "clang++")
 
 
 class Visible:
-    """The options of bubblewrap that show the system read-only, without `secrets`.
+    """Computes the bubblewrap options that mount the system read-only and hide `secrets`.
 
-    secrets: files and folders; the current and the home folder count, too.
+    `secrets` are files and folders. The current folder and the home folder count as secrets too.
     """
 
     def __init__(self, secrets: Iterable[Path] = ()) -> None:
         named = (*secrets, *map(Path, _NEVER), Path(), Path(os.path.expanduser("~")))
         tools = [Path(found).resolve().parent for found in map(shutil.which, _TOOLS) if found]
         needed = [*tools, Path("/usr/lib"), Path("/usr/include"), Path("/usr/local/bin")]
-        # A folder that holds the system cannot be hidden, only the secrets in it.
+        # A folder that contains the compiler or libraries cannot be hidden. Secrets inside it can.
         found = {*map(Path.resolve, named)} - {up for one in needed for up in (one, *one.parents)}
         self._secrets = found
-        self._within: dict[Path, list[Path]] = {}  # the outermost ones in each folder
+        self._within: dict[Path, list[Path]] = {}  # The outermost secrets below each folder.
         for secret in sorted(found):
             for above in secret.parents:
                 self._within.setdefault(above, []).append(secret)
@@ -48,7 +48,11 @@ class Visible:
         self._mounts = {path: path.resolve() for path in shown if _is_reachable(path.resolve())}
 
     def options(self, shared: Mapping[Path, Path]) -> list[str]:
-        """Return the options.  `shared`: further folders, by the path at which they appear."""
+        """Return the command-line options for bubblewrap.
+
+        `shared` has further folders to mount read-only. It maps each mount point to the real
+        folder.
+        """
         options = [*self._links]
         mounts = {**self._mounts, **{place: one.resolve() for place, one in shared.items()}}
         for place, source in mounts.items():
@@ -67,7 +71,10 @@ class Visible:
 
 
 def _installed_in_opt(tools: Iterable[Path]) -> Iterator[Path]:
-    """Yield the installations in /opt that have one of `tools` or are on PATH, but not our own."""
+    """Yield the installations under /opt that contain one of `tools` or are on PATH.
+
+    The grader's own Python environment does not count just because it is on PATH.
+    """
     on_path = (Path(folder) for folder in os.environ.get("PATH", "").split(os.pathsep))
     others = (folder for folder in on_path if folder.parent != Path(sys.prefix))
     found = (one.parent if len(one.parts) > 3 else one for one in (*tools, *others))
@@ -75,14 +82,17 @@ def _installed_in_opt(tools: Iterable[Path]) -> Iterator[Path]:
 
 
 def is_readable_by_programs(path: Path) -> bool:
-    """Return whether a program can read a file or folder where there is no bubblewrap."""
+    """Return whether a student's program could read `path` when it runs without bubblewrap."""
     if not _is_reachable(path := path.resolve()):
         return False
     return os.geteuid() != 0 or bool(path.stat().st_mode & (stat.S_IROTH | stat.S_IXOTH))
 
 
 def _is_reachable(path: Path) -> bool:
-    """Return whether a path exists for the user of programs, who also sets up the sandbox."""
+    """Return whether `path` exists and can be reached by the user who runs the programs.
+
+    Bubblewrap runs as the same user, so it cannot mount any other path.
+    """
     try:
         path.stat()
         return os.geteuid() != 0 or all(up.stat().st_mode & stat.S_IXOTH for up in path.parents)

@@ -1,4 +1,4 @@
-"""Fills the folder in which a submission is built or run; only plain files get there."""
+"""Fill the folder in which a submission is built or run. Only regular files are copied."""
 
 import os
 import stat
@@ -20,25 +20,31 @@ from ringscope.nodes.cpp.folder import included
 from ringscope.phrasing import blank_unprintable, join_words
 from ringscope.scenario import Scenario
 
-#: Larger files are not copied.  Submissions beyond the other limits cannot be graded.
+#: Files larger than `MAX_FILE` bytes are not copied. A submission with more than `MAX_BYTES` bytes
+#: or `MAX_FILES` files cannot be graded.
 MAX_FILE = 50 << 20
 MAX_BYTES = 200 << 20
 MAX_FILES = 10_000
 _SOURCES = (".h", ".hh", ".hpp", ".hxx", ".inc", ".inl", ".ipp", ".tpp", ".cpp", ".cc", ".cxx")
-#: The most files that a note names.
+#: The maximum number of files that a note lists.
 _NAMED = 8
 
 
 class IncompleteError(IntakeError):
-    """A submission can be read, and certainly has no program that the course takes."""
+    """The submission is readable, but definitely contains no program that the course accepts."""
 
 
 def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> Files:
-    """Return a submission's files; with a skeleton, its `SUBMITTED_FILES` among those of that.
+    """Return the files from which the student's submission `own` is built.
 
-    What these files include comes along, unless the skeleton has a file of that name.
-    Raises `IncompleteError` if something is missing: the skeleton may hold a solution, which must
-    not be graded instead of the student's.
+    Without a skeleton, these are the student's files. With one, they are the skeleton's files plus
+    the student's `SUBMITTED_FILES`. Sources that the student's files include are added too, unless
+    the skeleton has a file with the same name.
+
+    Raises:
+        IncompleteError: The Makefile or the student's solution is missing. The skeleton may contain
+            a solution, which must not be graded in its place.
+        IntakeError: `kind` is None, so the assignment is unknown.
     """
     own = _plain(own)
     if not skeleton and not any(name in own for name in MAKEFILES):
@@ -56,7 +62,7 @@ def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> F
         raise IncompleteError(f"{SOLUTION[kind]} was not handed in; {files_found(own)}")
     given = skeleton.get(kind) or next(iter(skeleton.values()))
     files = _plain(given) | {name: own[name] for name in SUBMITTED_FILES if name in own}
-    # A Makefile of the student's must never come along, nor anything else but sources.
+    # Take only source files from the student, and in particular never a Makefile.
     extra = {name: one for name, one in own.items() if name.endswith(_SOURCES)}
     extra = {name: one for name, one in extra.items() if basename(name) not in map(basename, given)}
     extra |= {name: own[name] for name in SUBMITTED_FILES if name in own}
@@ -66,14 +72,14 @@ def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> F
 
 
 def included_files(root: str, files: Files) -> Iterator[str]:
-    """Yield `root` and those of `files` that it includes."""
+    """Yield the name `root`, and the names of all `files` that it includes, even indirectly."""
     return included(root, files, lambda name: source_text(files[name]))
 
 
 def skeleton_notes(own: Files, files: Files, is_built: bool) -> list[str]:
-    """Return how the `files` of a build differ from the student's `own`.
+    """Return notes on how the `files` that were built differ from the student's `own` files.
 
-    What was left out is only told if the build has failed.
+    Files that were left out or replaced are only mentioned if the build failed.
     """
     lent = [name for name in SUBMITTED_FILES if name in files and name not in own]
     notes = [f"Not handed in, and taken from the skeleton: {join_words(lent)}."] if lent else []
@@ -93,25 +99,31 @@ def skeleton_notes(own: Files, files: Files, is_built: bool) -> list[str]:
 
 
 def source_text(file: UserFile) -> str:
-    """Return the text of a file of C++."""
+    """Return the text of a C++ source file, decoded as UTF-8 with invalid bytes replaced."""
     with file.open() as opened:
         return opened.read().decode("utf-8-sig", "replace")
 
 
 def write_files(files: Files, target: Path) -> None:
-    """Write files into the empty folder `target`; raises `IntakeError` and `OSError`."""
+    """Write the regular files among `files` into the empty folder `target`.
+
+    Raises `IntakeError` if they are too many or too large in total, and `OSError` if writing fails.
+    """
     FileTree(files_to_copy(files)).write(target)
 
 
 def files_to_copy(files: Files) -> dict[str, UserFile]:
-    """Return the plain ones of these files; raises `IntakeError` if they are too much."""
+    """Return the regular files among `files` that have at most `MAX_FILE` bytes.
+
+    Raises `IntakeError` if they are too many or too large in total.
+    """
     plain = _plain(files)
     _check_size(len(plain), sum(file.size for file in plain.values()))
     return plain
 
 
 def _plain(files: Files) -> dict[str, UserFile]:
-    """Return the files without links that lead out, devices, pipes and those above `MAX_FILE`."""
+    """Return `files` without devices, pipes, oversized files and links that leave the folder."""
     return {
         path: file
         for path, file in files.items()
@@ -128,7 +140,10 @@ def _check_size(files: int, size: int) -> None:
 
 
 def install_scenarios(folder: Path, scenarios: Iterable[Scenario]) -> None:
-    """Write scenarios into `folder`/testcases, where no program has run yet."""
+    """Write each scenario to `folder`/testcases/NAME.conf.
+
+    No untrusted program may have run in `folder` yet, since links in it would be followed.
+    """
     testcases = folder / "testcases"
     if testcases.exists() and not testcases.is_dir():
         testcases.unlink()
@@ -138,10 +153,11 @@ def install_scenarios(folder: Path, scenarios: Iterable[Scenario]) -> None:
 
 
 def copy_tree(source: Path, target: Path, without: Sequence[str] = ()) -> None:
-    """Copy a folder, without links out of it, devices, pipes, and files above `MAX_FILE`.
+    """Copy the regular files of the folder `source` to `target`.
 
-    without: endings of names that are not copied.
-    Raises `IntakeError` for more than `MAX_FILES` files or `MAX_BYTES` bytes.
+    This skips hidden folders, links that leave `source`, files above `MAX_FILE` bytes, and names
+    that end with one of `without`. Raises `IntakeError` for more than `MAX_FILES` files or
+    `MAX_BYTES` bytes.
     """
     origin = source.resolve()
     size = files = 0

@@ -1,8 +1,12 @@
-"""The strict rubric: checks what the official graders miss, and accepts what they wrongly reject.
+"""The strict rubric, which catches what the official graders miss and accepts what they misread.
 
-It reads records instead of text, so debug output, other spellings, and keys or ticks that confuse
-the official graders cost nothing.  It checks which peer logged what about which one, and when, so
-a number that is right by chance earns nothing.  Its points are never added to the official ones.
+It checks parsed records instead of text. So debug output, other spellings, and keys or ticks that
+confuse the official graders cost no points. It also checks which peer logged what about which
+member and when, so a line count that is right by chance earns nothing. Strict points are never
+added to the official points.
+
+`grade_strict` is the entry point. Begin reading with `StrictRule` in `rule`. The rules themselves
+are in `mp1` and `mp2`.
 """
 
 from collections.abc import Mapping
@@ -13,7 +17,8 @@ from ringscope.grader.logs.course_log import CourseLog
 from ringscope.grader.strict import mp1, mp2
 from ringscope.grader.strict.rule import StrictRule
 
-#: The rules of the course's seven tests.  Each test has the same maximum as in the official rubric.
+#: The rules for each of the course's seven tests. Each test has the same maximum points as in the
+#: official rubric.
 RULES: Mapping[str, tuple[StrictRule, ...]] = {
     **dict.fromkeys(MEMBERSHIP_TESTS, mp1.RULES),
     "create": mp2.CREATE_RULES,
@@ -24,8 +29,8 @@ RULES: Mapping[str, tuple[StrictRule, ...]] = {
 
 
 def grade_strict(log: CourseLog) -> Section:
-    """Return the strict checks of a log.
+    """Apply the strict rules of the log's test, and return the checks.
 
-    The explanations of lost points have no causes yet; `causes.explain.explain_section` adds them.
+    The explanations of lost points have no causes yet. `causes.explain.explain_section` adds them.
     """
     return Section.of([rule.judge(log) for rule in RULES[log.test]])

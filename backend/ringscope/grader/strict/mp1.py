@@ -7,7 +7,8 @@ from ringscope.grader.logs.records import JoinedRecord, Record, RemovedRecord
 from ringscope.grader.strict.rule import MAX_NAMED, RuleResult, end, silence, strict_rule
 from ringscope.phrasing import join_words, peer_set, pluralize
 
-#: The number of false removals that cost all points.  The assignment wants none, or few under loss.
+#: The number of false removals at which all accuracy points are lost, without and with message
+#: loss. The assignment requires none, or only a few if messages are lost.
 FALSE_REMOVALS, FALSE_REMOVALS_UNDER_LOSS = 4, 8
 
 
@@ -19,7 +20,7 @@ FALSE_REMOVALS, FALSE_REMOVALS_UNDER_LOSS = 4, 8
     "address; points by share of the peers.",
 )
 def join(log: CourseLog) -> RuleResult:
-    """Count the peers that had logged the right joins by the first failure."""
+    """Score the share of peers that logged exactly the right joins before the first failure."""
     group = log.group
     first = log.conditions.crash_tick if group.first_failure is None else group.first_failure
     if not group.members:
@@ -46,7 +47,7 @@ def join(log: CourseLog) -> RuleResult:
 
 
 def _valid_removals(log: CourseLog) -> dict[tuple[int, int], RemovedRecord]:
-    """Return the first removal of each failed peer by each survivor, after its failure."""
+    """Return the first removal after the failure, for each (survivor, failed peer) pair."""
     failed, survivors = log.group.failed, set(log.group.survivors)
     found: dict[tuple[int, int], RemovedRecord] = {}
     for removed in log.records.of(RemovedRecord):
@@ -57,7 +58,7 @@ def _valid_removals(log: CourseLog) -> dict[tuple[int, int], RemovedRecord]:
 
 
 def _count_failed(log: CourseLog) -> int:
-    """Return the number of peers that failed or, if it is larger, should have failed."""
+    """Return the number of failed peers, but at least the number that this test should crash."""
     expected = log.group.peers // 2 if log.test == "multifailure" else 1
     return max(expected, len(log.group.failed))
 
@@ -70,7 +71,7 @@ def _count_failed(log: CourseLog) -> int:
     "share of these pairs.",
 )
 def completeness(log: CourseLog) -> RuleResult:
-    """Count the pairs of a survivor and a failed peer that it removed."""
+    """Score the share of (survivor, failed peer) pairs in which the survivor removed the peer."""
     group, found, failures = log.group, _valid_removals(log), _count_failed(log)
     wanted = failures * len(group.survivors)
     pairs = ((peer, member) for peer in group.survivors for member in sorted(group.failed))
@@ -104,7 +105,7 @@ def completeness(log: CourseLog) -> RuleResult:
     "where that is more).",
 )
 def latency(log: CourseLog) -> RuleResult:
-    """Earned if every pair of a survivor and a failed peer has a removal in time."""
+    """Check that every survivor removed every failed peer within the detection limit."""
     found, wanted = _valid_removals(log), _count_failed(log) * len(log.group.survivors)
     failed, limit = log.group.failed, log.conditions.detection_limit
     delays = {pair: removed.tick - failed[pair[1]].tick for pair, removed in found.items()}
@@ -129,7 +130,7 @@ def latency(log: CourseLog) -> RuleResult:
     "No peer removes a failed member twice, or adds it again after its failure.",
 )
 def once(log: CourseLog) -> RuleResult:
-    """Earned if there are removals, and all of them are the only ones of their pair."""
+    """Check that failed peers were removed, and that none was removed twice or added again."""
     first, failed = _valid_removals(log), log.group.failed
     again: list[Record] = []
     changes: list[RemovedRecord | JoinedRecord] = [
@@ -164,7 +165,7 @@ def once(log: CourseLog) -> RuleResult:
     "without any removal earns nothing.",
 )
 def accuracy(log: CourseLog) -> RuleResult:
-    """Count the pairs of a peer and a member that it removed before it failed."""
+    """Deduct points for each (peer, member) pair in which the peer removed a live member."""
     expected = "no removal of a member that has not failed"
     if not log.group.failures:
         seen = "no failure in the log, so no removal could be right"

@@ -8,22 +8,24 @@ from ringscope.grader.logs.records import Record, ResultRecord
 from ringscope.grader.strict.rule import RuleResult, end, silence, strict_rule
 from ringscope.phrasing import join_words, peer_set, pluralize
 
-#: The steps that must succeed before lost copies are replaced, and those after it.
+#: The steps of the read and update tests that must succeed: those before stabilisation has to
+#: replace lost copies, and those after it.
 BEFORE, AFTER = ("1", "2"), ("3.2", "4")
 
-#: Returns what is wrong with a request, the end of a sentence about it; None if nothing is.
+#: A function that returns what is wrong with a request, as the end of a sentence about the request,
+#: or None if nothing is wrong.
 FindMistake = Callable[[CourseLog, LoggedRequest], str | None]
 
 
-# --- one request ----------------------------------------------------------------------------------
+# --- One request ----------------------------------------------------------------------------------
 
 
 def coordinator_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
-    """Return what is wrong with the coordinator's results, None if nothing is.
+    """Describe what is wrong with the coordinator's answer to `request`, or return None.
 
-    There must be one, of the peer that received the request.  Success needs a quorum of replicas
-    that had succeeded by then.  A fail must not come after such a quorum, unless messages can be
-    lost.  A coordinator that failed before it could answer needs no result.
+    There must be exactly one result, logged by the peer that received the request. Success is only
+    allowed after a quorum of replicas has succeeded. Failure is not allowed after such a quorum,
+    unless messages can be lost. A coordinator that crashed before it could answer needs no result.
     """
     results = request.results
     if not results:
@@ -50,7 +52,7 @@ def _success_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
 
 
 def _reply_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
-    """Return what is wrong with the replicas' lines, apart from their content; None if nothing."""
+    """Describe the mistake if a replica replied twice or after it crashed, or return None."""
     if len({reply.peer for reply in request.replies}) < len(request.replies):
         return "has more than one server line of a peer"
     dead = [
@@ -71,7 +73,10 @@ def _value_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
 
 
 def _holder_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
-    """All live peers that stored the key must answer, and after step 1 also a new replica may."""
+    """Describe the mistake unless all live peers that stored the key answered `request`.
+
+    In step 1, no other peer may answer. After that, a new replica may answer too.
+    """
     creators = log.requests.creators(request.key)
     if len(creators) != log.copies:
         return f"is about a key that {peer_set(creators)} stored"
@@ -83,14 +88,14 @@ def _holder_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
 
 
 def _repair_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
-    """Three live replicas must answer, and no peer without the key may be asked."""
+    """Describe the mistake unless a full set of live replicas answered, and all had the key."""
     if len(request.accepted) != log.copies or request.refused:
         lacking = f", {peer_set(request.refused)} lacked it" if request.refused else ""
         return f"was answered by {peer_set(request.accepted)}{lacking}"
     return _reply_mistake(log, request)
 
 
-# --- creates and deletes --------------------------------------------------------------------------
+# --- Creates and deletes --------------------------------------------------------------------------
 
 
 @strict_rule(
@@ -101,7 +106,7 @@ def _repair_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
     "nothing else is created.",
 )
 def created(log: CourseLog) -> RuleResult:
-    """Earned if every key has its replicas, and no success line belongs to no create."""
+    """Check that each key was created on the right number of replicas, and no other key was."""
     creates = log.requests.of("create")
     wrong = [one for one in creates if len(one.accepted) != log.copies or _reply_mistake(log, one)]
     unmatched = [result for result in log.requests.unmatched if result.kind == "create"]
@@ -125,7 +130,7 @@ def created(log: CourseLog) -> RuleResult:
     "points by share of the deletes.",
 )
 def deleted(log: CourseLog) -> RuleResult:
-    """Count the deletes that just the peers with the key have logged."""
+    """Score the share of deletes that were logged by exactly the peers that stored the key."""
     deletes = _valid_requests(log)
     wrong = []
     for request in deletes:
@@ -149,7 +154,7 @@ def deleted(log: CourseLog) -> RuleResult:
     "replicas did.",
 )
 def all_succeed(log: CourseLog) -> RuleResult:
-    """Earned if all creates, or all deletes of keys that exist, have a correct success."""
+    """Check that the coordinator correctly reported success for every create or valid delete."""
     requests = _valid_requests(log)
     mistakes = [(one, mistake) for one in requests if (mistake := _success_mistake(log, one))]
     details = join_words((f"for key {one.key} it {mistake}" for one, mistake in mistakes), 4)
@@ -170,7 +175,7 @@ def all_succeed(log: CourseLog) -> RuleResult:
     "Three different replicas log that they cannot delete the invalid key, and none that it can.",
 )
 def refused_by_replicas(log: CourseLog) -> RuleResult:
-    """Earned if each replica logs one fail."""
+    """Check that each replica logs exactly one failure for deleting the nonexistent key."""
     requests = log.requests.for_key("delete", INVALID_KEY)
     seen = (
         f"fail lines of {peer_set(one.refused)}, success lines of {peer_set(one.accepted)}"
@@ -196,7 +201,7 @@ def refused_by_replicas(log: CourseLog) -> RuleResult:
     "The coordinator answers the delete of the invalid key exactly once, with a fail.",
 )
 def refused_by_coordinator(log: CourseLog) -> RuleResult:
-    """Earned if there is one fail and no success."""
+    """Check that the coordinator logs one failure and no success for the nonexistent key."""
     requests = log.requests.for_key("delete", INVALID_KEY)
     seen = (f"{len(o.failures)} fail and {len(o.successes)} success lines" for o in requests)
     return RuleResult(
@@ -209,7 +214,7 @@ def refused_by_coordinator(log: CourseLog) -> RuleResult:
 
 
 def _valid_requests(log: CourseLog) -> list[LoggedRequest]:
-    """Return the requests of the test's kind, without those for the invalid key."""
+    """Return the requests of the kind that the test checks, except for the nonexistent key."""
     return [
         one for one in log.requests.of(log.operation_kind or "create") if one.key != INVALID_KEY
     ]
@@ -223,13 +228,13 @@ def _replicas_seen(requests: Sequence[LoggedRequest], wrong: Sequence[LoggedRequ
     return f"{seen} ({details})" if details else seen
 
 
-# --- the six steps of reads and updates -----------------------------------------------------------
+# --- The six steps of reads and updates -----------------------------------------------------------
 
 
 def _stepwise(
     log: CourseLog, steps: Sequence[str], mistake_of: FindMistake, expected: str
 ) -> RuleResult:
-    """Return a result with an equal share of the points for each step without a mistake."""
+    """Check each of `steps` with `mistake_of`, and award an equal share for each correct step."""
     mistakes: dict[str, str] = {}
     for step in steps:
         request = log.steps[step]
@@ -257,7 +262,7 @@ def _stepwise(
     "written; a quarter of the points for each.",
 )
 def value(log: CourseLog) -> RuleResult:
-    """Count the steps that succeed with the right value."""
+    """Score the share of steps 1, 2, 3.2 and 4 that succeed with the value that was written."""
     expected = "success with exactly the value written"
     return _stepwise(log, BEFORE + AFTER, _value_mistake, expected)
 
@@ -269,7 +274,7 @@ def value(log: CourseLog) -> RuleResult:
     "Once a key is updated, no copy or read of it has an older value, as far as the log shows.",
 )
 def stored(log: CourseLog) -> RuleResult:
-    """Earned if there is a successful update, and no older value after it."""
+    """Check that an update succeeded, and that no later read or copy has an older value."""
     updated = any(request.successes for request in log.requests.of("update"))
     stale = [result for _, result in log.requests.stale_results()]
     return RuleResult(
@@ -292,7 +297,7 @@ def stored(log: CourseLog) -> RuleResult:
     "of them that are alive, and at most one new replica.",
 )
 def holders_answer(log: CourseLog) -> RuleResult:
-    """Count the steps before lost copies are replaced."""
+    """Score the share of steps 1 and 2 in which the live replicas that stored the key answer."""
     return _stepwise(
         log, BEFORE, _holder_mistake, "an answer of each live replica that stored the key"
     )
@@ -306,7 +311,7 @@ def holders_answer(log: CourseLog) -> RuleResult:
     "asked lacks the key.",
 )
 def repair(log: CourseLog) -> RuleResult:
-    """Count the steps after lost copies were replaced."""
+    """Score the share of steps 3.2 and 4 in which a full set of replicas answers again."""
     expected = f"success lines of exactly {pluralize(log.copies, 'different live replica')}"
     return _stepwise(log, AFTER, _repair_mistake, expected)
 
@@ -319,7 +324,7 @@ def repair(log: CourseLog) -> RuleResult:
     "replicas succeeded, with a fail only without one.",
 )
 def correct_answers(log: CourseLog) -> RuleResult:
-    """Count the six steps."""
+    """Score the share of the six steps in which the coordinator's answer matches the replies."""
     expected = "one answer of its coordinator that agrees with those of the replicas"
     return _stepwise(log, tuple(log.steps), coordinator_mistake, expected)
 
@@ -332,7 +337,10 @@ def correct_answers(log: CourseLog) -> RuleResult:
     "with success.",
 )
 def must_fail(log: CourseLog) -> RuleResult:
-    """Earned with exactly one fail of the coordinator, whatever the last replica logs."""
+    """Check that the coordinator logs exactly one failure in step 3.1, which has no quorum.
+
+    What the remaining replica logs does not matter.
+    """
     request, expected = log.steps["3.1"], "exactly one fail line of the coordinator and no success"
     if request is None:
         return RuleResult(False, expected, "no such operation in the log")
@@ -355,7 +363,11 @@ def must_fail(log: CourseLog) -> RuleResult:
     "were needed.",
 )
 def stabilisation(log: CourseLog) -> RuleResult:
-    """Count the needed copies.  If none are logged, steps 3.2 and 4 show whether they were made."""
+    """Score the share of the copies made by stabilisation that were actually needed.
+
+    If no copies are logged, the rule passes if step 3.2 or 4 shows that the key was replicated
+    again.
+    """
     lost, redundant = log.requests.redundant_copies(log.group, log.conditions.replicas)
     made = sum(map(is_copy, log.requests.unmatched))
     needed = made - len(redundant)
@@ -385,7 +397,10 @@ def stabilisation(log: CourseLog) -> RuleResult:
     "a fail, and no peer with success.",
 )
 def invalid(log: CourseLog) -> RuleResult:
-    """A quorum is enough, since the last failure may have been that of a replica."""
+    """Check that the coordinator and a quorum of replicas refuse the nonexistent key in step 5.
+
+    A quorum is enough, because the peer that crashed last may have been a replica of that key.
+    """
     request = log.steps["5"]
     expected = "fail lines of a quorum of replicas, one of the coordinator, and no success"
     if request is None:

@@ -1,4 +1,4 @@
-"""Strict rules, and the two that apply to both assignments."""
+"""Define `StrictRule`, and the two strict rules that apply to both assignments."""
 
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
@@ -10,16 +10,19 @@ from ringscope.grader.logs.course_log import CourseLog
 from ringscope.grader.logs.records import Record, TimeRecord
 from ringscope.phrasing import peer_set, pluralize
 
-#: The most peers, pairs or keys that a result names.
+#: The maximum number of peers, pairs or keys that a result lists.
 MAX_NAMED = 20
 
 
 class RuleResult(NamedTuple):
-    """The result of a rule for a log.
+    """The result of applying a strict rule to a log.
 
-    earned: whether the log follows the rule, or a share of the points such as `(3, 4)`.
-    expected, seen: in figures.
-    peers, keys: those that cost points.
+    Attributes:
+        earned: Whether the log satisfies the rule, or a share of the points such as `(3, 4)`.
+        expected: What the rule requires, with numbers, to complete "Expected ...".
+        seen: What the log shows, with numbers, to complete "saw ...".
+        peers: The peers that cost points.
+        keys: The keys that cost points.
     """
 
     earned: bool | tuple[int, int]
@@ -31,10 +34,12 @@ class RuleResult(NamedTuple):
 
 
 class StrictRule(NamedTuple):
-    """A strict rule.
+    """A rule of the strict rubric, with its points and the function that evaluates it.
 
-    part: last part of its checks' ids.
-    title, text: with `{test}` and `{Test}` for the name of the test.
+    Attributes:
+        part: The last part of the check's id, such as "value" in "strict.read.value".
+        title: The title of the check. `{test}` and `{Test}` are replaced with the test's name.
+        text: The rule in words, with the same placeholders.
     """
 
     part: str
@@ -48,11 +53,12 @@ class StrictRule(NamedTuple):
         return self._replace(points=points)
 
     def judge(self, log: CourseLog) -> Check:
-        """Return the check of this rule for a log; a share of the points is rounded down."""
+        """Evaluate this rule on a log, and return the check. Partial points are rounded down."""
         found = self.evaluate(log)
         good, total = found.earned if isinstance(found.earned, tuple) else (found.earned, 1)
         points = self.points * good // total if total else 0
-        if points and log.is_idle:  # doing nothing breaks few rules
+        # A program that does nothing breaks few rules, but must not earn points for that.
+        if points and log.is_idle:
             what = "adds another one" if log.test in MEMBERSHIP_TESTS else "answers an operation"
             points, found = 0, RuleResult(False, f"at least one peer that {what}", "none")
         passed = points == self.points
@@ -82,13 +88,13 @@ class StrictRule(NamedTuple):
 def strict_rule(
     part: str, points: int, title: str, text: str
 ) -> Callable[[Callable[[CourseLog], RuleResult]], StrictRule]:
-    """Return a decorator that makes a rule of the function that evaluates it."""
+    """Return a decorator that turns an evaluation function into a `StrictRule`."""
     return lambda evaluate: StrictRule(part, points, title, text, evaluate)
 
 
 @strict_rule("silence", 1, "Failed peers log nothing", "A peer logs nothing after it has failed.")
 def silence(log: CourseLog) -> RuleResult:
-    """A log without a failure earns nothing."""
+    """Check that no peer logs anything after it fails. A log without failures earns nothing."""
     lines = log.group.after_failure
     peers = sorted({record.peer for record in lines})
     seen = f"{pluralize(len(lines), 'line')} of {peer_set(peers)}" if lines else "none"
@@ -105,7 +111,7 @@ def silence(log: CourseLog) -> RuleResult:
     "The program runs to the end of the scenario, as far as the log shows.",
 )
 def end(log: CourseLog) -> RuleResult:
-    """Earned unless the log shows that the program stopped early."""
+    """Check that the log shows no sign that the program stopped early."""
     expected, seen = "a log that reaches the end of the run", "that"
     if log.stopped_at is not None and log.time_is_due:
         expected = f"the time line of peer {TIME_KEEPER} at tick {TIME_LINE_INTERVAL}"
