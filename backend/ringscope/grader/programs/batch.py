@@ -245,8 +245,9 @@ class Batch:
         self._python: list[str] = []
         self._python_lock = Lock()
         self.base = Path(tempfile.mkdtemp(prefix="ringscope-"))
-        own = options.skeleton, options.keep, options.results, options.logs, self.base.parent
-        secrets = {*options.secrets, *filter(None, own), *(one.folder for one in submissions)}
+        private = options.skeleton, options.keep, options.results, options.logs, self.base.parent
+        secrets = {*options.secrets, *filter(None, private)}
+        secrets.update(submission.folder for submission in submissions)
         secrets.update([home_of_mp1(options.staff_mp1)] if options.staff_mp1 else [])
         try:
             check_room(self.base)
@@ -302,7 +303,9 @@ class Batch:
                 built = build(folder / "build", compiling, options.build_limits, self._objects)
                 if not (built.built and should_run):
                     return built, ()
-                [test, *_] = program_tests("mp2", False, options.edition, OwnTests())
+                [test, *_] = program_tests(
+                    "mp2", is_node=False, edition=options.edition, own=OwnTests()
+                )
                 return built, run_scenario(
                     test, work, folder / "run", run, options.limits
                 ).last_lines
@@ -317,11 +320,11 @@ class Batch:
         has_store = submission.kind == "mp2" and SOLUTION["mp2"] in submission.files
         has_store &= not submission.is_node
         if self._staff_mp1 and has_store and grades[0].points < grades[0].max:
-            [lent] = self._grades_of(with_staff_mp1(submission, self._staff_mp1), folder)
-            grade = better_grade(grades[0], lent)
+            [on_staff_mp1] = self._grades_of(with_staff_mp1(submission, self._staff_mp1), folder)
+            grade = better_grade(grades[0], on_staff_mp1)
             # Without a skeleton, the student's changes to the framework may be to blame.
             is_on_staff = grade.staff_mp1 or self._skeleton
-            grades = [doubted(grade, lent, self._staff_mp1) if is_on_staff else grade]
+            grades = [doubted(grade, on_staff_mp1, self._staff_mp1) if is_on_staff else grade]
         if folder in self._recalled and folder not in self._played:
             self.unchanged.append(submission.name)
         return grades
@@ -341,9 +344,9 @@ class Batch:
         protections, doubts = self._sandboxes.protections(), self._doubts.get(folder, [])
         return [
             summarize_submission(
-                submission, one, options.runs, options.counted, protections, "".join(doubts[:1])
+                submission, result, options.runs, options.counted, protections, "".join(doubts[:1])
             )
-            for one in found
+            for result in found
         ]
 
     def _attempt(self, submission: Submission, folder: Path) -> list[ProgramResults]:
@@ -382,8 +385,8 @@ class Batch:
             raise IncompleteError(submission.problem)
         if submission.is_node:
             return self._results_with(submission.files, submission, folder)
-        others = (one for one in self._submissions if one.student == submission.student)
-        if submission.kind is None and any(one.kind or one.is_node for one in others):
+        others = (other for other in self._submissions if other.student == submission.student)
+        if submission.kind is None and any(other.kind or other.is_node for other in others):
             raise IncompleteError("it has a Makefile, but no solution of MP1 or MP2")
         files = files_to_build(submission.files, submission.kind, self._skeleton)
         [found] = self._results_with(files, submission, folder)
@@ -401,18 +404,22 @@ class Batch:
         if stored and not self._options.keep:
             with suppress(OSError, msgspec.DecodeError):
                 found = _decode_results(stored.read_bytes())
-                if all(self._may_skip(one.runs, one.skipped) for one in found if one.skipped):
+                if all(
+                    self._may_skip(result.runs, result.skipped)
+                    for result in found
+                    if result.skipped
+                ):
                     self._recalled.add(folder)
                     return found
         if submission.is_node:
             found = self._try_node(submission, folder)
         else:
             found = [self._try_program(submission, files, folder)]
-        if any(one.runs for one in found):
+        if any(result.runs for result in found):
             self._played.add(folder)
         # Failed builds are not cached. They may succeed once the machine is fixed, and trying again
         # is cheap.
-        is_certain = all(one.build.built for one in found) and not self._doubts.get(folder)
+        is_certain = all(result.build.built for result in found) and not self._doubts.get(folder)
         if stored and is_certain and not self._sandboxes.stopped:
             with suppress(FileNotFoundError, PermissionError):
                 replace_file(stored, msgspec.json.encode(found))
@@ -446,14 +453,16 @@ class Batch:
             return replace(self._unbuilt(submission, built), notes=notes)
         (runs, skipped), crashes = self._run_tests(submission, folder), {}
         scenarios = (test.scenario for test in self._tests(submission) if test.own is None)
-        crashed = [one for one in scenarios if any(run.crashed for run in runs[one.name])]
+        crashed = [
+            scenario for scenario in scenarios if any(run.crashed for run in runs[scenario.name])
+        ]
         if crashed and not (submission.kind == "mp2" and is_blank(files)):
             write_files(files, sources := new_sandbox(folder / "sources"))
             install_scenarios(sources, crashed)
             limits = options.build_limits, options.limits
             names = {
-                one.name: [run.last_tick for run in runs[one.name] if run.crashed]
-                for one in crashed
+                scenario.name: [run.last_tick for run in runs[scenario.name] if run.crashed]
+                for scenario in crashed
             }
             with self._runner(None) as run:
                 sites = find_crash(
@@ -487,9 +496,9 @@ class Batch:
             built = Build(False, _LACKS[submission.kind], (), built.seconds)
         if not built.built:
             return [self._unbuilt(submission, built)]
-        each = [submission._replace(kind=kind) for kind in kinds]
-        each = [submission] if submission.kind else [*filter(self._tests, each)] or each
-        tried = ((one.kind, *self._run_tests(one, folder)) for one in each)
+        variants = [submission._replace(kind=kind) for kind in kinds]
+        variants = [submission] if submission.kind else [*filter(self._tests, variants)] or variants
+        tried = ((variant.kind, *self._run_tests(variant, folder)) for variant in variants)
         return [ProgramResults(kind, built, runs, skipped=skipped) for kind, runs, skipped in tried]
 
     def _check_python(self, sandbox: Path, run: Runner) -> None:
@@ -498,8 +507,8 @@ class Batch:
         printed = sandbox.with_suffix(".txt")
         outcome = run(self._python, sandbox, self._options.limits, printed)
         if outcome.code and not self._sandboxes.stopped:
-            said = "".join(last_lines(printed)[-1:]) or describe_exit(outcome.code)
-            raise GraderError(f"Python does not start in the sandbox ({said}); raise its limits")
+            message = "".join(last_lines(printed)[-1:]) or describe_exit(outcome.code)
+            raise GraderError(f"Python does not start in the sandbox ({message}); raise its limits")
 
     def _unbuilt(self, submission: Submission, built: Build) -> ProgramResults:
         why = defects.A_PROGRAM, "the program was not built", [built.error or built.reason]
@@ -508,8 +517,8 @@ class Batch:
         # A solution for an assignment without tests earns nothing, like any unrelated files.
         maxima, kind = self._options.maxima, submission.kind
         kind = kind if kind and maxima[kind] else None
-        most = maxima[kind] if kind else max(maxima.values())
-        return ProgramResults(kind, built, unbuilt=checks, max=most)
+        max_points = maxima[kind] if kind else max(maxima.values())
+        return ProgramResults(kind, built, unbuilt=checks, max=max_points)
 
     def _tests(self, submission: Submission) -> list[ProgramTest]:
         options = self._options
@@ -540,7 +549,7 @@ class Batch:
 
         This does nothing if `MAX_STOPPED` runs in `done` have exceeded a limit.
         """
-        if sum(one.stopped for one in done) >= MAX_STOPPED:
+        if sum(earlier.stopped for earlier in done) >= MAX_STOPPED:
             return
         options, name, number = self._options, test.scenario.name, len(done) + 1
         main = next(iter(submission.files), "")
@@ -552,7 +561,7 @@ class Batch:
             with self._runner(folder) as run:
                 work = folder / "build" / "work"
                 result = run_scenario(test, work, sandbox, run, options.limits, node)
-            worst = min((one.section.total for one in done), default=float("inf"))
+            worst = min((earlier.section.total for earlier in done), default=float("inf"))
             if options.keep is not None and result.section.total < worst:
                 with writing_log(kept := options.keep / submission.name / f"{name}.log"):
                     _save_log(sandbox, kept)
@@ -594,15 +603,15 @@ class Batch:
         self._check_room()
         if folder is None or outcome.stopped or not outcome.code:
             return outcome
-        said, is_again = printed.read_text("utf-8", "replace"), folder in self._doubts
-        why = symptom_of(outcome.code, said) if outcome.started else NOT_STARTED
+        output, is_retry = printed.read_text("utf-8", "replace"), folder in self._doubts
+        why = symptom_of(outcome.code, output) if outcome.started else NOT_STARTED
         # A compiler deletes its partial output, so the disk may no longer look full. Check that
         # there is space for the whole command.
         if why == NO_ROOM:
             self._check_room(limits.space)
-        if why == NOT_STARTED and is_again:
-            raise GraderError(f"the sandbox does not start any more: {blank_unprintable(said)}")
-        if why and not (why == KILLED and is_again and outcome.seconds >= limits.cpu):
+        if why == NOT_STARTED and is_retry:
+            raise GraderError(f"the sandbox does not start any more: {blank_unprintable(output)}")
+        if why and not (why == KILLED and is_retry and outcome.seconds >= limits.cpu):
             self._doubt(folder, why)
         return outcome
 

@@ -122,7 +122,7 @@ class CrashReport(NamedTuple):
             tick: The last tick in the log of the sanitized run.
             crashes: The last tick of each graded run that crashed.
         """
-        if self.fatal is None or any(abs(tick - one) <= _SAME_TIME for one in crashes):
+        if self.fatal is None or any(abs(tick - crash) <= _SAME_TIME for crash in crashes):
             return self
         has_passed = tick > min(crashes)  # If so, it ran the code that made a graded run crash.
         return CrashReport(None, self.damaging) if has_passed and self.damaging else None

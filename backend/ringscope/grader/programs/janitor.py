@@ -57,9 +57,9 @@ def remove(folder: Path) -> None:
     """Remove a folder, even if a program took away the permissions of its subfolders."""
     with suppress(OSError):
         folder.chmod(0o700)
-    for place, folders, _ in os.walk(folder):
+    for parent, folders, _ in os.walk(folder):
         for name in folders:  # Restore the permissions before the walk enters them.
-            path = Path(place, name)
+            path = Path(parent, name)
             with suppress(OSError):
                 if not path.is_symlink():
                     path.chmod(0o700)

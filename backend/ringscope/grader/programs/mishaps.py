@@ -29,14 +29,14 @@ class DisturbedError(Exception):
 def check_room(folder: Path, needed: int = MIN_ROOM) -> None:
     """Raise `GraderError` unless the disk of `folder` has `needed` bytes and some inodes free."""
     disk = os.statvfs(folder)
-    has_room = disk.f_bavail * disk.f_frsize >= needed or not disk.f_blocks
+    has_space = disk.f_bavail * disk.f_frsize >= needed or not disk.f_blocks
     try:
         # An exceeded quota can only be detected by writing.
         with tempfile.TemporaryFile(dir=folder, buffering=0) as probe:
             probe.write(bytes(disk.f_frsize))
     except OSError:
-        has_room = False
-    if not has_room or (disk.f_files and disk.f_favail < _MIN_FILES):
+        has_space = False
+    if not has_space or (disk.f_files and disk.f_favail < _MIN_FILES):
         raise GraderError(
             f"the disk of {folder.parent} is full, so grading has stopped; make room, or name "
             "another folder in TMPDIR, and repeat the command"

@@ -33,8 +33,8 @@ class NodeFiles:
         self._names: dict[str, set[str]] = defaultdict(set)  # The entries of each folder.
         self._with_c = {up for path in paths if path.endswith(_OF_C) for up in upwards(path)}
         for path in paths:
-            for one in filter(None, upwards(path)):
-                self._names[parent_of(one)].add(basename(one))
+            for entry in filter(None, upwards(path)):
+                self._names[parent_of(entry)].add(basename(entry))
         self._lineages = {
             path: lineage
             for path in paths
@@ -62,8 +62,8 @@ class NodeFiles:
         modules = self._outline(main, parent_of(main) if home == main else home).modules
         paths = [*modules]
         if any(map(may_hide_files, modules.values())):
-            own = (path for path in self._paths if home in upwards(path))
-            paths += [path for path in own if self._tree.files[path].size <= MAX_SOURCE]
+            in_home = (path for path in self._paths if home in upwards(path))
+            paths += [path for path in in_home if self._tree.files[path].size <= MAX_SOURCE]
         top = commonpath([*map(parent_of, paths)])
         if f"{top}/__init__.py" in paths:  # Imports may use the name of the package.
             top = parent_of(top)

@@ -51,7 +51,7 @@ def install_python(folder: Path, sandboxes: Sandboxes) -> list[str]:
             _copy(part, packages / part.name)
     home = Path(sys.base_prefix).resolve()
     program = Path("bin", f"python{sysconfig.get_python_version()}")
-    is_private = not all(one.stat().st_mode & stat.S_IXOTH for one in (home, *home.parents))
+    is_private = not all(above.stat().st_mode & stat.S_IXOTH for above in (home, *home.parents))
     if is_private and os.geteuid() == 0:
         for part in (home / program, *home.glob(f"lib*/{program.name}"), *home.glob("lib/*.so*")):
             _copy(part, folder / "python" / part.relative_to(home))

@@ -59,13 +59,14 @@ class NodeReport(msgspec.Struct, frozen=True):
         A required property that is missing from the report counts as not met. Any other violated
         property is listed too.
         """
-        found = {one.name: one for one in self.properties}
+        found = {summary.name: summary for summary in self.properties}
         needed = Code.name, *demands.properties
         faults = [f"{name.capitalize()} was not judged." for name in needed if name not in found]
         faults += (
-            f"{name.capitalize()}: {one.text}"
-            for name, one in found.items()
-            if one.passed is False or (one.passed is None and name in needed and not one.unchanged)
+            f"{name.capitalize()}: {summary.text}"
+            for name, summary in found.items()
+            if summary.passed is False
+            or (summary.passed is None and name in needed and not summary.unchanged)
         )
         if failed := [tick for tick in self.failed_ticks(scenario) if tick in demands.succeed]:
             which = verb(len(failed), "operation of tick", "operations of ticks")
@@ -75,7 +76,9 @@ class NodeReport(msgspec.Struct, frozen=True):
 
 def operation_ticks(scenario: Scenario) -> Counter[int]:
     """Return the number of client operations at each tick of a scenario."""
-    return Counter(one.tick for one in scenario.timeline if isinstance(one, ClientOperation))
+    return Counter(
+        action.tick for action in scenario.timeline if isinstance(action, ClientOperation)
+    )
 
 
 class _Successes:

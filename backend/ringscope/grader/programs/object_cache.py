@@ -85,7 +85,7 @@ class ObjectCache:
         run(["/usr/bin/env", "make", "-n"], sandbox, limits, printed)
         lines = printed.read_text("utf-8", "replace").splitlines()
         commands = [" ".join(line.split()) for line in lines]
-        if not all(_COMPILE.fullmatch(one) or _LINK.fullmatch(one) for one in commands):
+        if not all(_COMPILE.fullmatch(line) or _LINK.fullmatch(line) for line in commands):
             return ""
 
         matches = filter(None, map(_COMPILE.fullmatch, commands))
@@ -155,11 +155,11 @@ class ObjectCache:
         with self._locks[kept.name], suppress(OSError):
             if not kept.exists():
                 # Creating a hard link updates a file's ctime, so the most recently used ones stay.
-                headers = sorted(self._folder.glob("*.gch"), key=lambda one: -one.stat().st_ctime)
+                headers = sorted(self._folder.glob("*.gch"), key=lambda path: -path.stat().st_ctime)
                 for old in headers[_MAX_HEADERS - 1 :]:
                     old.unlink()
-                own = _sandbox_with(kept.with_suffix(""), {_HEADER: text})
-                _compile(command, own / name, kept, run, limits)
+                header_work = _sandbox_with(kept.with_suffix(""), {_HEADER: text})
+                _compile(command, header_work / name, kept, run, limits)
             if kept.stat().st_size:
                 (work / name).hardlink_to(kept)
 
@@ -223,5 +223,5 @@ def _sources(work: Path, first: str) -> Sources:
         if path.is_symlink() or not path.is_file() or path.stat().st_size > _MAX_SOURCE:
             return {}
         found[name] = path.read_bytes()
-        waiting += (one.decode(errors="replace") for one in _INCLUDE.findall(found[name]))
+        waiting += (included.decode(errors="replace") for included in _INCLUDE.findall(found[name]))
     return found

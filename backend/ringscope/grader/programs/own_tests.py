@@ -145,7 +145,7 @@ def _parse(text: str) -> OwnTests:
         raise IntakeError(f"it has too many brackets or digits in a row; {_SYNTAX}") from None
     tests = table.get("test")
     if isinstance(tests, list) and all(isinstance(test, dict) for test in tests):
-        table["test"] = [_convert(one, OwnTest, f"test {n}: ") for n, one in enumerate(tests, 1)]
+        table["test"] = [_convert(test, OwnTest, f"test {n}: ") for n, test in enumerate(tests, 1)]
     return _convert(table, OwnTests, "")
 
 
@@ -197,7 +197,7 @@ def _with_scenario(test: OwnTest, find: Callable[[str], Path]) -> OwnTest:
 
 def _with_demands(test: OwnTest, scenario: Scenario, kind: Assignment) -> OwnTest:
     """Return a copy of `test` with `properties` and `succeed` validated and filled in."""
-    known = dict.fromkeys(one.name for one in (*PROPERTIES, *NODE_LIVENESS))
+    known = dict.fromkeys(prop.name for prop in (*PROPERTIES, *NODE_LIVENESS))
     try:
         named = _USUAL[kind] if test.properties is None else test.properties
         properties = tuple(read_choice(name, known) for name in named)

@@ -86,11 +86,11 @@ def build(
         for stale in work.glob(pattern):
             with suppress(OSError):
                 stale.unlink()
-    began, said = time.monotonic(), ""
-    names = [one.name for one in work.iterdir()]
+    began, output = time.monotonic(), ""
+    names = [path.name for path in work.iterdir()]
     for target in ["clean"], []:
         if objects and not target:
-            said = objects.supply(sandbox, run, limits)
+            output = objects.supply(sandbox, run, limits)
         outcome = run(["/usr/bin/env", "make", *target], sandbox, limits, printed)
         if outcome.stopped:
             break
@@ -98,9 +98,9 @@ def build(
         if not (work / PROGRAM).exists():
             (work / _PROGRAM_IN_C).rename(work / PROGRAM)
     result = _build_result(_failure(outcome, work / PROGRAM), printed, time.monotonic() - began)
-    said += "\n".join(_lines(printed))
+    output += "\n".join(_lines(printed))
     warnings, slips = (
-        tuple(blank_unprintable(str(one)) for one in find(said, names)[:_LINES])
+        tuple(blank_unprintable(str(warning)) for warning in find(output, names)[:_LINES])
         for find in (warnings_in, slips_in)
     )
     return result._replace(warnings=warnings, slips=slips)
@@ -126,14 +126,14 @@ def build_node(
     built = _build_result(reason, printed, outcome.seconds)
     # Reports show `error` instead of `reason`. The error alone does not say which limit was
     # exceeded, so we append the reason.
-    return built._replace(
-        error=f"{built.error}; {reason}"
-    ) if stopped and built.error else built, kinds
+    if stopped and built.error:
+        built = built._replace(error=f"{built.error}; {reason}")
+    return built, kinds
 
 
 def _build_result(reason: str, printed: Path, seconds: float) -> Build:
     if not reason:
-        return Build(True, "", (), seconds)
+        return Build(built=True, reason="", last_lines=(), seconds=seconds)
     lines = _lines(printed)
     for first, line in enumerate(lines):
         if _ERROR.match(line):

@@ -202,28 +202,30 @@ def summarize_submission(
     built, results = found.build, found.runs
     scenarios = tuple(summarize_runs(scenario, done) for scenario, done in results.items())
     totals = _totals(results, runs - found.skipped)
-    verdict = overall([check.verdict for one in scenarios for check in one.checks])
+    verdict = overall([check.verdict for rates in scenarios for check in rates.checks])
     if not scenarios:
         verdict = "fail"
-    has_points = verdict == "pass"
+    has_passed = verdict == "pass"
     # Ringscope runs nodes itself, and an error fails a node in any scenario, even if it costs no
     # points.
     if submission.is_node:
         errors = ([run.crashed for run in done] for done in results.values())
-        verdict = overall([verdict, *(_of_runs(sum(one), len(one)) for one in errors)])
+        verdict = overall([verdict, *(_of_runs(sum(crashed), len(crashed)) for crashed in errors)])
     points = _COUNTED[count](totals)
     counted = totals.index(points)
     checks = (*found.unbuilt, *_checks_of_run(found, counted))
-    luck = f"The runs had {join_words(totals, 20)} points; the {count} counts, run {counted + 1}."
+    spread_note = (
+        f"The runs had {join_words(totals, 20)} points; the {count} counts, run {counted + 1}."
+    )
     notes = [*submission.notes, *found.notes, *_crash_notes(found)]
     if len({*totals}) > 1:
         has_hidden = any(check.id.startswith(HIDDEN) for check in checks)
-        notes.append(f"The runs differ; the {count} counts." if has_hidden else luck)
-    most = Section.of(checks).max or found.max
-    if points > most:
-        notes.append(f"The scripts of this edition give {points} points; {most} count.")
-        points = most
-    notes += (*built.slips, *built.warnings) if points < most else built.warnings
+        notes.append(f"The runs differ; the {count} counts." if has_hidden else spread_note)
+    max_points = Section.of(checks).max or found.max
+    if points > max_points:
+        notes.append(f"The scripts of this edition give {points} points; {max_points} count.")
+        points = max_points
+    notes += (*built.slips, *built.warnings) if points < max_points else built.warnings
     if built.compiler:
         notes.append(f"The compiler was {built.compiler}.")
     return ProgramGrade(
@@ -234,8 +236,8 @@ def summarize_submission(
         reason=built.reason,
         compiler=built.last_lines,
         build_seconds=built.seconds,
-        passed=has_points,
-        max=most,
+        passed=has_passed,
+        max=max_points,
         total=Spread.of(totals),
         totals=totals,
         verdict=verdict,
@@ -252,9 +254,9 @@ def summarize_submission(
         notes=tuple(notes),
         platform=submission.student.platform,
         members=tuple(
-            GradedPerson(*map(blank_unprintable, one)) for one in submission.student.members
+            GradedPerson(*map(blank_unprintable, member)) for member in submission.student.members
         ),
-        doubt=(doubt or found.doubt or submission.doubt) if points < most else "",
+        doubt=(doubt or found.doubt or submission.doubt) if points < max_points else "",
         unread=submission.doubt,
         built_with=built.compiler,
         live=_live_command(submission, scenarios, found.lacks_mp1),
@@ -266,10 +268,10 @@ def summarize_submission(
 def _live_command(
     submission: Submission, scenarios: Sequence[ScenarioRates], lacks_mp1: bool
 ) -> str:
-    losing = [one.name for one in scenarios if one.points.min < one.max]
+    losing = [rates.name for rates in scenarios if rates.points.min < rates.max]
     shown = next((name for name in losing if name in COURSE_SCENARIOS), None)
-    lists = " --membership gossip" if lacks_mp1 or submission.lent else ""
-    return f"ringscope serve . {shown}{lists}" if shown and not submission.is_node else ""
+    option = " --membership gossip" if lacks_mp1 or submission.lent else ""
+    return f"ringscope serve . {shown}{option}" if shown and not submission.is_node else ""
 
 
 def are_points_certain(results: Runs, done: int, planned: int, count: CountedRun) -> bool:

@@ -168,10 +168,14 @@ class Sandboxes:
             if sandbox.stat().st_gid != user:
                 _change_owner(sandbox, user)
             os.chown(sandbox, user, user)
-        inside, wrapped, strays = sandbox, command, user
+        inside, wrapped, user_to_kill = sandbox, command, user
         if self.bubblewrap:
             visible = self._visible.options({**self._shared})
-            inside, wrapped, strays = _INSIDE, [*_bubblewrap(sandbox, visible), *command], None
+            inside, wrapped, user_to_kill = (
+                _INSIDE,
+                [*_bubblewrap(sandbox, visible), *command],
+                None,
+            )
         private = str(inside / "tmp")
         with self._lock:
             began = time.monotonic()
@@ -195,7 +199,7 @@ class Sandboxes:
             )
             self._running.add(process)
             if self._janitor:
-                self._janitor.tell(True, process.pid, strays)
+                self._janitor.tell(runs=True, group=process.pid, user=user_to_kill)
             if self.stopped:
                 kill(process.pid)
         assert process.stdin is not None
@@ -208,14 +212,14 @@ class Sandboxes:
         try:
             stopped = _watch(process, output, sandbox, limits, began, self._running)
         finally:
-            kill(process.pid, strays)
+            kill(process.pid, user_to_kill)
             code = process.wait()
-            if strays:
-                _wait_until_reaped(strays)
+            if user_to_kill:
+                _wait_until_reaped(user_to_kill)
             with self._lock:
                 self._running.discard(process)
                 if self._janitor:
-                    self._janitor.tell(False, process.pid, strays)
+                    self._janitor.tell(runs=False, group=process.pid, user=user_to_kill)
             output.read(0)
             process.stdout.close()
         # Take the folder away from this user, who will next run another student's program.
@@ -256,7 +260,9 @@ class Sandboxes:
 
         Raises `IntakeError` if they do not work without it either.
         """
-        limits = SandboxLimits(10, 30, 0, MEGABYTE, 10 * MEGABYTE, 16)
+        limits = SandboxLimits(
+            cpu=10, wall=30, memory=0, output=MEGABYTE, space=10 * MEGABYTE, processes=16
+        )
         # A compiler outside the visible folders works only without bubblewrap.
         usual = compiler_commands()[0]
         compiler = shlex.join([*usual, "--version"]) if shutil.which(usual[0]) else "true"
@@ -268,8 +274,8 @@ class Sandboxes:
                 outcome = self.run(command, sandbox, limits, printed)
                 if outcome.code == 0 and (work / "made").is_file():
                     return self.bubblewrap
-                said = printed.read_text("utf-8", "replace").strip().rpartition("\n")[2]
-                self._refusal = f", since bubblewrap failed ({said or outcome.code})"
+                message = printed.read_text("utf-8", "replace").strip().rpartition("\n")[2]
+                self._refusal = f", since bubblewrap failed ({message or outcome.code})"
             finally:
                 remove(sandbox)
         raise IntakeError("make does not run here; install make and a C++ compiler")
@@ -329,7 +335,7 @@ def _limited(limits: SandboxLimits, own_user: bool, slots: int) -> list[str]:
     ]
     if limits.memory:
         wanted.append(f"-v {limits.memory // 1024}")
-    script = "".join(f"ulimit {one} 2>/dev/null; " for one in wanted)
+    script = "".join(f"ulimit {option} 2>/dev/null; " for option in wanted)
     unprivileged = ["setpriv", "--no-new-privs"] if shutil.which("setpriv") else []
     script = f'read -r _ || exit; {script}exec "$@" </dev/null'
     return ["/bin/sh", "-c", script, "sh", *unprivileged]
@@ -405,9 +411,9 @@ def disk_usage(folder: Path, enough: int) -> int:
 
 
 def _change_owner(folder: Path, user: int) -> None:
-    for place, _, names in os.walk(folder):
-        os.chown(place, user, user, follow_symlinks=False)
-        for path in (Path(place, name) for name in names):
+    for parent, _, names in os.walk(folder):
+        os.chown(parent, user, user, follow_symlinks=False)
+        for path in (Path(parent, name) for name in names):
             # A hard link is shared with the cache and must stay read-only.
             if path.lstat().st_nlink == 1:
                 os.chown(path, user, user, follow_symlinks=False)

@@ -78,19 +78,19 @@ def similar_pairs(
             a pair can only be found among at least four solutions.
     """
     frequency = Counter(chain.from_iterable(solutions.values()))
-    given = template or {one for one, times in frequency.items() if 2 * times > len(solutions)}
-    own = {name: sequences - given for name, sequences in solutions.items()}
+    given = template or {seq for seq, times in frequency.items() if 2 * times > len(solutions)}
+    written = {name: sequences - given for name, sequences in solutions.items()}
     longer: dict[int, list[str]] = defaultdict(list)
     pairs = []
-    for name, sequences in sorted(own.items(), key=lambda item: -len(item[1])):
+    for name, sequences in sorted(written.items(), key=lambda item: -len(item[1])):
         if len(sequences) < MIN_SEQUENCES:
             break
-        shared = sorted((one for one in sequences if frequency[one] > 1), key=frequency.__getitem__)
+        shared = sorted((seq for seq in sequences if frequency[seq] > 1), key=frequency.__getitem__)
         rarest = shared[: -int(SIMILAR * len(sequences))]
-        for other in {other for one in rarest for other in longer[one]}:
-            share = len(sequences & own[other]) / len(sequences)
+        for other in {other for seq in rarest for other in longer[seq]}:
+            share = len(sequences & written[other]) / len(sequences)
             if share > SIMILAR:
                 pairs.append(SimilarPair(min(name, other), max(name, other), round(share, 3)))
-        for one in shared:
-            longer[one].append(name)
+        for seq in shared:
+            longer[seq].append(name)
     return sorted(pairs, key=lambda pair: (-pair.share, pair.first, pair.second))

@@ -70,7 +70,7 @@ def check_staff_files(
 
     The staff's MP1 must build with the skeleton, and must fill the member list that a store reads.
     """
-    programs = [one for one in submissions if one.files and not one.is_node]
+    programs = [work for work in submissions if work.files and not work.is_node]
     for files in skeleton.values() if programs else ():
         built, _ = try_files(files, False)
         lacking = (name for name in SUBMITTED_FILES if name not in files)
@@ -80,7 +80,7 @@ def check_staff_files(
                 f"--skeleton does not build ({why}), so nobody was graded; name the assignment's "
                 "complete folder"
             )
-    stores = (one.files for one in programs if SOLUTION["mp2"] in one.files)
+    stores = (work.files for work in programs if SOLUTION["mp2"] in work.files)
     frameworks = [skeleton["mp2"]] if "mp2" in skeleton else [*islice(stores, _MAX_FRAMEWORKS)]
     defect = ""
     for files in frameworks if staff_mp1 else ():

@@ -59,7 +59,7 @@ def read_staff_mp1(path: Path | None) -> Files:
             f"the staff's MP1 may be that in {homes[0]} or in {homes[1]}; name only one folder"
         )
     top = join(homes[0], "") if homes else ""
-    files = {name.removeprefix(top): one for name, one in tree.items() if name.startswith(top)}
+    files = {name.removeprefix(top): file for name, file in tree.items() if name.startswith(top)}
     for name in _MP1_FILES:
         if name not in files:
             raise IntakeError(
@@ -67,11 +67,11 @@ def read_staff_mp1(path: Path | None) -> Files:
             )
     if is_blank(files):
         raise IntakeError("the staff's MP1 is the blank template; name a finished one")
-    own = {
-        name: one for name, one in files.items() if not (is_of_course(name) or "MP2Node" in name)
+    written = {
+        name: file for name, file in files.items() if not (is_of_course(name) or "MP2Node" in name)
     }
-    needed = (name for root in _MP1_FILES for name in included_files(root, own))
-    return {name: own[name] for name in needed}
+    needed = (name for root in _MP1_FILES for name in included_files(root, written))
+    return {name: written[name] for name in needed}
 
 
 def is_blank(files: Files) -> bool:
@@ -117,7 +117,7 @@ def explained(store: Submission, files: Files, found: ProgramResults) -> Program
     if not is_blank(files):
         return found
     seen = "the MP1 is the blank template" if CPP_MAIN in store.files else _NOT_HANDED_IN
-    runs = {name: [_blaming(one, seen) for one in done] for name, done in found.runs.items()}
+    runs = {name: [_blaming(run, seen) for run in done] for name, done in found.runs.items()}
     notes = [f"The store has no MP1: {seen}. {_CURE}", *found.notes]
     built = _silent_about(built, _MP1_FILES)
     return replace(found, build=built, runs=runs, notes=notes, lacks_mp1=True)
@@ -126,8 +126,8 @@ def explained(store: Submission, files: Files, found: ProgramResults) -> Program
 def _silent_about(built: Build, names: Collection[str]) -> Build:
     """Return a copy of the build without warnings about the files `names` or quotes from them."""
     warnings, slips = (
-        tuple(one for one in told if not _is_about(one, names))
-        for told in (built.warnings, built.slips)
+        tuple(line for line in messages if not _is_about(line, names))
+        for messages in (built.warnings, built.slips)
     )
     lines = tuple(_without_quotes(built.last_lines, names))
     return built._replace(warnings=warnings, slips=slips, last_lines=lines)

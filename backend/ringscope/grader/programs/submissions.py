@@ -92,16 +92,16 @@ class FoundClass(NamedTuple):
     @property
     def students(self) -> int:
         """The number of students who submitted work. A group counts as one."""
-        return len({one.student[:2] for one in self.submissions})
+        return len({work.student[:2] for work in self.submissions})
 
     def with_roster(self, roster: Roster | None) -> "FoundClass":
         """Return a copy in which the students are matched with `roster`.
 
         The inventory of the copy lists the students who are missing or not on the roster.
         """
-        handed_in = (one.student for one in self.submissions)
+        handed_in = (work.student for work in self.submissions)
         inventory, known = self.inventory.with_roster(roster, handed_in)
-        submissions = [one._replace(student=known[one.student]) for one in self.submissions]
+        submissions = [work._replace(student=known[work.student]) for work in self.submissions]
         return FoundClass(submissions, inventory, roster)
 
 
@@ -151,13 +151,17 @@ def find_class(
         inventory = inventory.plus(here.inventory)
     if len(errors) == len(inputs):
         raise errors[0] if errors else IntakeError("only the roster was named; add the submissions")
-    return _reconcile([(Path() if student else at, one) for at, one in found], inventory, enrolled)
+    return _reconcile(
+        [(Path() if student else at, work) for at, work in found], inventory, enrolled
+    )
 
 
 def _reconcile(
     found: Sequence[tuple[Path, Submission]], inventory: Inventory, roster: Roster | None
 ) -> FoundClass:
-    kinds = [(at, one.student, one.kind or ("node" if one.is_node else None)) for at, one in found]
+    kinds = [
+        (at, work.student, work.kind or ("node" if work.is_node else None)) for at, work in found
+    ]
     students = reconcile_inputs(kinds)
     submissions = [
         submission._replace(student=owner)
@@ -187,12 +191,14 @@ def read_skeleton(path: Path | None) -> Skeleton:
     if path is None:
         return {}
     layout = _Layout(_open(path), {}, "the staff")
-    found = [layout.files(one) for one in layout.programs[""] if one not in layout.tree.files]
+    found = [
+        layout.files(program) for program in layout.programs[""] if program not in layout.tree.files
+    ]
     skeleton = {assignment_of(files): files for files in found}
     if not found or len(skeleton) < len(found):
-        what = "several folders for one assignment" if found else "no Makefile"
+        problem = "several folders for one assignment" if found else "no Makefile"
         raise IntakeError(
-            f"{path}: has {what}; --skeleton must name the assignment's original folder"
+            f"{path}: has {problem}; --skeleton must name the assignment's original folder"
         )
     return skeleton
 
@@ -237,27 +243,29 @@ def files_found(files: Files) -> str:
     return blank_unprintable(f"found: {join_words(names, _NAMED)}")
 
 
-def _in_language(own: Sequence[Submission], language: Language) -> list[Submission]:
+def _in_language(submitted: Sequence[Submission], language: Language) -> list[Submission]:
     """Return those of one student's submissions that are in a language that the course accepts.
 
     If there are none, the first submission is returned with a `problem`.
     """
-    taken = [one for one in own if language == "any" or one.is_node == (language == "python")]
-    if len(taken) == len(own):
-        return taken
+    accepted = [
+        work for work in submitted if language == "any" or work.is_node == (language == "python")
+    ]
+    if len(accepted) == len(submitted):
+        return accepted
     wanted = "a node in Python" if language == "python" else "a program in C++, not a node"
-    if taken:
-        left_out = join_words(one.name for one in own if one not in taken)
+    if accepted:
+        left_out = join_words(work.name for work in submitted if work not in accepted)
         note = f"Not graded, since the course takes {wanted}: {left_out}."
-        return [one._replace(notes=(*one.notes, note)) for one in taken]
-    files = {path: file for one in own for path, file in one.files.items()}
-    problem = own[0].problem or f"the course takes {wanted}; {files_found(files)}"
-    return [own[0]._replace(problem=problem)]
+        return [work._replace(notes=(*work.notes, note)) for work in accepted]
+    files = {path: file for work in submitted for path, file in work.files.items()}
+    problem = submitted[0].problem or f"the course takes {wanted}; {files_found(files)}"
+    return [submitted[0]._replace(problem=problem)]
 
 
 def _with_unique_names(found: Sequence[Submission]) -> list[Submission]:
     taken: set[str] = set()
-    return [one._replace(name=unique_name(one.name, taken)) for one in found]
+    return [work._replace(name=unique_name(work.name, taken)) for work in found]
 
 
 def assignment_of(files: Files) -> Assignment | None:
@@ -268,12 +276,12 @@ def assignment_of(files: Files) -> Assignment | None:
     for kind in reversed([*SOLUTION]):
         if SOLUTION[kind] in files or SOLUTION[kind].replace(".cpp", ".h") in files:
             return kind
-    there = [
+    kinds = [
         kind
         for kind, tests in TESTS.items()
         if any(f"testcases/{name}.conf" in files for name in tests)
     ]
-    return there[0] if len(there) == 1 else None
+    return kinds[0] if len(kinds) == 1 else None
 
 
 def unique_name(name: str, taken: set[str]) -> str:
@@ -305,7 +313,7 @@ class _Layout:
         self.programs: dict[str, list[str]] = defaultdict(list)
         self._files: dict[str, list[str]] = defaultdict(list)
         self._children: dict[str, list[str]] = defaultdict(list)
-        self._above_students = {up for one in tree.students for up in upwards(parent_of(one))}
+        self._above_students = {up for home in tree.students for up in upwards(parent_of(home))}
         for path in tree.files:
             for folder in upwards(parent_of(path)):
                 self._files[folder].append(path)
@@ -321,7 +329,9 @@ class _Layout:
         # A stray source file in a class's folder must not turn that folder into one submission.
         if student is None:
             holding = {above for path in solved for above in upwards(path)}
-            marked -= {one for one in marked if self._holds_students(one, one in solved, holding)}
+            marked -= {
+                path for path in marked if self._holds_students(path, path in solved, holding)
+            }
         for path in sorted(marked):
             if len(marked.intersection(upwards(path))) == 1:
                 for folder in upwards(path):
@@ -336,9 +346,9 @@ class _Layout:
         """
         if not self.tree.students.keys().isdisjoint(upwards(folder)):
             return False
-        children = [one for one in self._children[folder] if one in self.tree.folders]
-        names = {one: own_part(basename(one), with_dates=False) for one in children}
-        solvers = {names[one] for one in children if one in holding} - {""}
+        children = [child for child in self._children[folder] if child in self.tree.folders]
+        names = {child: own_part(basename(child), with_dates=False) for child in children}
+        solvers = {names[child] for child in children if child in holding} - {""}
         others = solvers if is_solved else {*names.values()} - {""}
         is_top = all(len(self._children[up]) == 1 for up in [*upwards(folder)][1:])
         is_class = bool(solvers) and len(others) > 1 and (is_top or is_section(basename(folder)))
@@ -351,14 +361,18 @@ class _Layout:
         owners = {"": Student(self._student, "", "")} if self._student else {}
         owners = owners or Owners(self.tree, self.programs[""], self._fit, origin, roster).find()
         label, found = without_ending(origin.resolve().name), list[Submission]()
-        for folder, who in owners.items():
-            who = who._replace(name=blank_unprintable(who.name), id=blank_unprintable(who.id))
+        for folder, student in owners.items():
+            student = student._replace(
+                name=blank_unprintable(student.name), id=blank_unprintable(student.id)
+            )
             paths = self.programs[folder] or [folder]
             if language == "python":  # Also accept a node inside a folder of C++.
                 paths = sorted({*paths, *self._nodes.mains.intersection(self._files[folder])})
-            own = [self.submission(path, origin, who, folder) for path in paths]
-            own = _in_language([one._replace(name=one.name or label) for one in own], language)
-            found += _for_skeleton(own, self._skeleton) if self._skeleton else own
+            submitted = [self.submission(path, origin, student, folder) for path in paths]
+            submitted = _in_language(
+                [work._replace(name=work.name or label) for work in submitted], language
+            )
+            found += _for_skeleton(submitted, self._skeleton) if self._skeleton else submitted
         inventory = Inventory.of(self.tree, self.owned([*owners], found))
         return FoundClass(_with_unique_names(found), inventory)
 
@@ -368,7 +382,7 @@ class _Layout:
         These are the students' paths `rows` and the files that nodes need. If there is only one
         student, other files such as notes count too, unless they look like someone else's work.
         """
-        used = {id(file) for one in found if one.is_node for file in one.files.values()}
+        used = {id(file) for work in found if work.is_node for file in work.files.values()}
         owned = [*rows, *(path for path, file in self.tree.files.items() if id(file) in used)]
         if len(rows) != 1 or self.tree.downloads:
             return owned
@@ -383,7 +397,7 @@ class _Layout:
 
     def files(self, path: str) -> Files:
         """Return all files below the folder `path`, by their paths relative to that folder."""
-        return {one[len(path) :].lstrip("/"): self.tree.files[one] for one in self._files[path]}
+        return {name[len(path) :].lstrip("/"): self.tree.files[name] for name in self._files[path]}
 
     def _fit(self, programs: Sequence[str]) -> bool:
         return len({*map(self._likely_kind, programs)}) == len(programs)
@@ -415,8 +429,10 @@ class _Layout:
         files, notes = self.files(path), self.tree.notes_on(path)
         if is_node := path in self.tree.files:
             files, notes = self._nodes.files(path, home), notes + self._nodes.notes(path)
-        inner = [parent_of(one) for one in files if basename(one) in SOLUTION.values()]
-        copies = [one for one in dict.fromkeys(inner) if one and not _OF_COURSE.match(one)]
+        inner = [parent_of(name) for name in files if basename(name) in SOLUTION.values()]
+        copies = [
+            folder for folder in dict.fromkeys(inner) if folder and not _OF_COURSE.match(folder)
+        ]
         if "" in inner and copies:
             notes.append(f"Not graded: the sources in {join_words(copies, _NAMED)}.")
         # An archive inside a complete project is not treated as another submission.
@@ -442,20 +458,22 @@ class _Layout:
         )
 
 
-def _for_skeleton(own: Sequence[Submission], skeleton: Skeleton) -> list[Submission]:
+def _for_skeleton(submitted: Sequence[Submission], skeleton: Skeleton) -> list[Submission]:
     """Select one student's submissions for the assignments that `skeleton` covers.
 
     One folder may become a submission for both assignments.
     """
     only = next(iter(skeleton)) if len(skeleton) == 1 else None
-    found = [one._replace(kind=only) for one in own if one.is_node]
+    found = [work._replace(kind=only) for work in submitted if work.is_node]
     for kind in (kind for kind in TESTS if kind in skeleton):
-        having = [one for one in own if SOLUTION[kind] in one.files]
-        found += [one for one in having if one.kind == kind] or [
-            one._replace(kind=kind, name=f"{one.name}/{kind}" if one.kind in skeleton else one.name)
-            for one in having
+        having = [work for work in submitted if SOLUTION[kind] in work.files]
+        found += [work for work in having if work.kind == kind] or [
+            work._replace(
+                kind=kind, name=f"{work.name}/{kind}" if work.kind in skeleton else work.name
+            )
+            for work in having
         ]
-    return found or [one._replace(kind=next(iter(skeleton)) or one.kind) for one in own]
+    return found or [work._replace(kind=next(iter(skeleton)) or work.kind) for work in submitted]
 
 
 def _open(path: Path, only: Sequence[str] = (), tables: Sequence[Path] = ()) -> FileTree:
@@ -468,7 +486,7 @@ def _open(path: Path, only: Sequence[str] = (), tables: Sequence[Path] = ()) -> 
         raise IntakeError(f"{path}: is neither a folder nor a zip")
     # Skip grade books, unless they have sources: a student's folder may have been used as a book.
     for book in path.glob(f"*/{BOOK_STATE}"):
-        names = (one.name for one in book.parent.rglob("*"))
+        names = (entry.name for entry in book.parent.rglob("*"))
         if not any(name.endswith((*MAKEFILES, *SUBMITTED_FILES, ".py")) for name in names):
             tree.discard(book.parent.name)
     return tree

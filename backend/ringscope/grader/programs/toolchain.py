@@ -51,7 +51,9 @@ def with_compiler(run: Runner, compiler: Compiler | None, flags: str = "") -> Ru
     `flags` are added to those calls, and to calls of a C compiler. If `compiler` is None, calls of
     C++ compilers are not changed.
     """
-    scripts = {one: _STAND_IN.format(before=f"exec {one}", after=flags) for one in _OF_C if flags}
+    scripts = {
+        name: _STAND_IN.format(before=f"exec {name}", after=flags) for name in _OF_C if flags
+    }
     if compiler:
         command = shlex.join([*compiler.command, DEFAULT_STANDARD])
         before = f'true 2>/dev/null >"${{0%/*}}/{_USED}"; exec {command}'

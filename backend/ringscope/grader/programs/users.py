@@ -72,7 +72,7 @@ def users_with_processes() -> set[int]:
 
 
 def _lock_folder() -> Path:
-    for folder in (Path(place, "ringscope-users") for place in _PLACES):
+    for folder in (Path(parent, "ringscope-users") for parent in _PLACES):
         with suppress(OSError):
             folder.mkdir(0o700, exist_ok=True)
             found = folder.lstat()

@@ -29,7 +29,9 @@ class Visible:
         tools = [Path(found).resolve().parent for found in map(shutil.which, _TOOLS) if found]
         needed = [*tools, Path("/usr/lib"), Path("/usr/include"), Path("/usr/local/bin")]
         # A folder that contains the compiler or libraries cannot be hidden. Secrets inside it can.
-        found = {*map(Path.resolve, named)} - {up for one in needed for up in (one, *one.parents)}
+        found = {*map(Path.resolve, named)} - {
+            up for path in needed for up in (path, *path.parents)
+        }
         self._secrets = found
         self._within: dict[Path, list[Path]] = {}  # The outermost secrets below each folder.
         for secret in sorted(found):
@@ -38,13 +40,13 @@ class Visible:
                 if above in found:
                     break
         self._links: list[str] = []
-        shown = [one for pattern in _OF_ETC for one in sorted(Path("/etc").glob(pattern))]
+        shown = [path for pattern in _OF_ETC for path in sorted(Path("/etc").glob(pattern))]
         for path in (Path("/", name) for name in _SYSTEM):
             if path.is_symlink():
                 self._links += ["--symlink", os.readlink(path), str(path)]
             else:
                 shown.append(path)
-        shown += (one for one in _installed_in_opt(tools) if not self._is_secret(one.resolve()))
+        shown += (path for path in _installed_in_opt(tools) if not self._is_secret(path.resolve()))
         self._mounts = {path: path.resolve() for path in shown if _is_reachable(path.resolve())}
 
     def options(self, shared: Mapping[Path, Path]) -> list[str]:
@@ -54,12 +56,12 @@ class Visible:
         folder.
         """
         options = [*self._links]
-        mounts = {**self._mounts, **{place: one.resolve() for place, one in shared.items()}}
-        for place, source in mounts.items():
-            options += ["--ro-bind", str(source), str(place)]
-        for place, source in mounts.items():
+        mounts = {**self._mounts, **{target: folder.resolve() for target, folder in shared.items()}}
+        for target, source in mounts.items():
+            options += ["--ro-bind", str(source), str(target)]
+        for target, source in mounts.items():
             for secret in filter(_is_reachable, self._within.get(source, ())):
-                cover = str(place / secret.relative_to(source))
+                cover = str(target / secret.relative_to(source))
                 if secret.is_dir():
                     options += ["--tmpfs", cover, "--remount-ro", cover]
                 else:
@@ -77,8 +79,8 @@ def _installed_in_opt(tools: Iterable[Path]) -> Iterator[Path]:
     """
     on_path = (Path(folder) for folder in os.environ.get("PATH", "").split(os.pathsep))
     others = (folder for folder in on_path if folder.parent != Path(sys.prefix))
-    found = (one.parent if len(one.parts) > 3 else one for one in (*tools, *others))
-    return iter(sorted({one for one in found if Path("/opt") in one.parents}))
+    found = (path.parent if len(path.parts) > 3 else path for path in (*tools, *others))
+    return iter(sorted({path for path in found if Path("/opt") in path.parents}))
 
 
 def is_readable_by_programs(path: Path) -> bool:

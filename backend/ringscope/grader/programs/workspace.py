@@ -63,11 +63,13 @@ def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> F
     given = skeleton.get(kind) or next(iter(skeleton.values()))
     files = _plain(given) | {name: own[name] for name in SUBMITTED_FILES if name in own}
     # Take only source files from the student, and in particular never a Makefile.
-    extra = {name: one for name, one in own.items() if name.endswith(_SOURCES)}
-    extra = {name: one for name, one in extra.items() if basename(name) not in map(basename, given)}
+    extra = {name: file for name, file in own.items() if name.endswith(_SOURCES)}
+    extra = {
+        name: file for name, file in extra.items() if basename(name) not in map(basename, given)
+    }
     extra |= {name: own[name] for name in SUBMITTED_FILES if name in own}
     roots = extra.keys() & SUBMITTED_FILES
-    needed = {one for root in roots for one in included_files(root, extra)}
+    needed = {name for root in roots for name in included_files(root, extra)}
     return files | {name: own[name] for name in sorted(needed)}
 
 
@@ -81,11 +83,15 @@ def skeleton_notes(own: Files, files: Files, is_built: bool) -> list[str]:
 
     Files that were left out or replaced are only mentioned if the build failed.
     """
-    lent = [name for name in SUBMITTED_FILES if name in files and name not in own]
-    notes = [f"Not handed in, and taken from the skeleton: {join_words(lent)}."] if lent else []
+    from_skeleton = [name for name in SUBMITTED_FILES if name in files and name not in own]
+    notes = (
+        [f"Not handed in, and taken from the skeleton: {join_words(from_skeleton)}."]
+        if from_skeleton
+        else []
+    )
     if is_built:
         return notes
-    sources = {name: one for name, one in _plain(own).items() if name.endswith(_SOURCES)}
+    sources = {name: file for name, file in _plain(own).items() if name.endswith(_SOURCES)}
     if left_out := [name for name in sources if name not in files]:
         notes.append(
             "Left out, since only the MP1Node and MP2Node files and what they include are taken: "
@@ -162,7 +168,9 @@ def copy_tree(source: Path, target: Path, without: Sequence[str] = ()) -> None:
     origin = source.resolve()
     size = files = 0
     for folder, subfolders, names in os.walk(source):  # does not follow links to folders
-        subfolders[:] = [one for one in subfolders if not one.startswith(".") and one != "__MACOSX"]
+        subfolders[:] = [
+            name for name in subfolders if not name.startswith(".") and name != "__MACOSX"
+        ]
         here = target / Path(folder).relative_to(source)
         here.mkdir(exist_ok=True)
         for name in names:

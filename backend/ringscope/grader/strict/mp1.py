@@ -172,18 +172,18 @@ def accuracy(log: CourseLog) -> RuleResult:
         return RuleResult(False, expected, seen)
     if not log.group.removals:
         return RuleResult(False, "removals, but only of members that have failed", "no removal")
-    false = log.group.false_removals
-    pairs = {(removed.peer, removed.member) for removed in false}
+    false_removals = log.group.false_removals
+    pairs = {(removed.peer, removed.member) for removed in false_removals}
     limit = FALSE_REMOVALS_UNDER_LOSS if log.test == "msgdropsinglefailure" else FALSE_REMOVALS
     seen = "none"
-    if false:
-        first = false[0]
+    if false_removals:
+        first = false_removals[0]
         seen = (
             f"{pluralize(len(pairs), 'such pair')} of peers, first peer {first.peer} removing "
             f"{first.member} at tick {first.tick}"
         )
     victims = sorted({member for _, member in pairs})
-    return RuleResult((max(0, limit - len(pairs)), limit), expected, seen, false, victims)
+    return RuleResult((max(0, limit - len(pairs)), limit), expected, seen, false_removals, victims)
 
 
 RULES = (join, completeness, latency, once, accuracy, silence, end)

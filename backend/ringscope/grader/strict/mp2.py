@@ -108,7 +108,11 @@ def _repair_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
 def created(log: CourseLog) -> RuleResult:
     """Check that each key was created on the right number of replicas, and no other key was."""
     creates = log.requests.of("create")
-    wrong = [one for one in creates if len(one.accepted) != log.copies or _reply_mistake(log, one)]
+    wrong = [
+        request
+        for request in creates
+        if len(request.accepted) != log.copies or _reply_mistake(log, request)
+    ]
     unmatched = [result for result in log.requests.unmatched if result.kind == "create"]
     seen = _replicas_seen(creates, wrong)
     if unmatched:
@@ -156,15 +160,19 @@ def deleted(log: CourseLog) -> RuleResult:
 def all_succeed(log: CourseLog) -> RuleResult:
     """Check that the coordinator correctly reported success for every create or valid delete."""
     requests = _valid_requests(log)
-    mistakes = [(one, mistake) for one in requests if (mistake := _success_mistake(log, one))]
-    details = join_words((f"for key {one.key} it {mistake}" for one, mistake in mistakes), 4)
+    mistakes = [
+        (request, mistake) for request in requests if (mistake := _success_mistake(log, request))
+    ]
+    details = join_words(
+        (f"for key {request.key} it {mistake}" for request, mistake in mistakes), 4
+    )
     return RuleResult(
         bool(requests) and not mistakes,
         "one success of the coordinator for each, after a quorum of replicas",
         f"that for {len(requests) - len(mistakes)} of {len(requests)}"
         + (f" ({details})" if details else ""),
-        _lines(one for one, _ in mistakes),
-        keys=_keys(one for one, _ in mistakes),
+        _lines(request for request, _ in mistakes),
+        keys=_keys(request for request, _ in mistakes),
     )
 
 
@@ -178,14 +186,16 @@ def refused_by_replicas(log: CourseLog) -> RuleResult:
     """Check that each replica logs exactly one failure for deleting the nonexistent key."""
     requests = log.requests.for_key("delete", INVALID_KEY)
     seen = (
-        f"fail lines of {peer_set(one.refused)}, success lines of {peer_set(one.accepted)}"
-        for one in requests
+        f"fail lines of {peer_set(request.refused)}, success lines of {peer_set(request.accepted)}"
+        for request in requests
     )
     return RuleResult(
         bool(requests)
         and all(
-            len(one.refused) == log.copies and not one.accepted and not _reply_mistake(log, one)
-            for one in requests
+            len(request.refused) == log.copies
+            and not request.accepted
+            and not _reply_mistake(log, request)
+            for request in requests
         ),
         f"a fail line each of {pluralize(log.copies, 'different replica')} and no success",
         join_words(seen, 4) or "no delete of the invalid key in the log",
@@ -203,9 +213,13 @@ def refused_by_replicas(log: CourseLog) -> RuleResult:
 def refused_by_coordinator(log: CourseLog) -> RuleResult:
     """Check that the coordinator logs one failure and no success for the nonexistent key."""
     requests = log.requests.for_key("delete", INVALID_KEY)
-    seen = (f"{len(o.failures)} fail and {len(o.successes)} success lines" for o in requests)
+    seen = (
+        f"{len(request.failures)} fail and {len(request.successes)} success lines"
+        for request in requests
+    )
     return RuleResult(
-        bool(requests) and all(len(o.failures) == 1 and not o.successes for o in requests),
+        bool(requests)
+        and all(len(request.failures) == 1 and not request.successes for request in requests),
         "exactly one fail line of the coordinator and no success",
         join_words(seen, 4) or "no delete of the invalid key in the log",
         _lines(requests),
@@ -216,14 +230,18 @@ def refused_by_coordinator(log: CourseLog) -> RuleResult:
 def _valid_requests(log: CourseLog) -> list[LoggedRequest]:
     """Return the requests of the kind that the test checks, except for the nonexistent key."""
     return [
-        one for one in log.requests.of(log.operation_kind or "create") if one.key != INVALID_KEY
+        request
+        for request in log.requests.of(log.operation_kind or "create")
+        if request.key != INVALID_KEY
     ]
 
 
 def _replicas_seen(requests: Sequence[LoggedRequest], wrong: Sequence[LoggedRequest]) -> str:
     if not requests:
         return "no such operation in the log"
-    details = join_words((f"key {one.key} by {peer_set(one.accepted)}" for one in wrong), 4)
+    details = join_words(
+        (f"key {request.key} by {peer_set(request.accepted)}" for request in wrong), 4
+    )
     seen = f"that for {len(requests) - len(wrong)} of {len(requests)}"
     return f"{seen} ({details})" if details else seen
 
@@ -421,8 +439,8 @@ def _lines(requests: Iterable[LoggedRequest]) -> list[Record]:
     return [line for request in requests for line in request.lines()]
 
 
-def _keys(about: Iterable[LoggedRequest | ResultRecord]) -> tuple[str, ...]:
-    return tuple(dict.fromkeys(one.key for one in about))
+def _keys(items: Iterable[LoggedRequest | ResultRecord]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(item.key for item in items))
 
 
 CREATE_RULES = (created, all_succeed, end.with_points(1))

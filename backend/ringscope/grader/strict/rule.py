@@ -59,8 +59,10 @@ class StrictRule(NamedTuple):
         points = self.points * good // total if total else 0
         # A program that does nothing breaks few rules, but must not earn points for that.
         if points and log.is_idle:
-            what = "adds another one" if log.test in MEMBERSHIP_TESTS else "answers an operation"
-            points, found = 0, RuleResult(False, f"at least one peer that {what}", "none")
+            activity = (
+                "adds another one" if log.test in MEMBERSHIP_TESTS else "answers an operation"
+            )
+            points, found = 0, RuleResult(False, f"at least one peer that {activity}", "none")
         passed = points == self.points
         names = {"test": log.test, "Test": log.test.capitalize()}
         evidence = tuple(LogEvidence(*record.line) for record in found.evidence[:MAX_EVIDENCE])
