@@ -1,1 +1,6 @@
-"""Runs as teaching material: lessons that someone wrote, and stories that are told of any run."""
+"""Present simulation runs as teaching material.
+
+`lessons` loads the lessons and exercises that authors write as TOML files. `story` generates a
+lesson automatically from any run. Both produce a `Lesson`, which the dashboard shows step by step.
+Begin with `lessons.lesson_file` and `story.build`.
+"""

@@ -1,11 +1,12 @@
-"""Keep a lesson playable after a release has corrected a verdict that the lesson depends on.
+"""Keep a lesson working after a release has corrected a verdict that the lesson depends on.
 
-The rules of a scenario fix its events, but the verdicts on its properties are always today's. So a
-step that waits for `property durability is violated` may wait for something that no longer happens.
-`resolve_lesson` tries today's verdicts first. If the lesson does not fit them, it tries those of
-earlier releases, and adds a note with today's verdict to each step that differs.
+A scenario's rules version fixes its events, but its properties are always checked by the current
+definitions. So a step that waits for `property durability is violated` may wait for something that
+no longer happens. `resolve_lesson` tries the current definitions first. If the lesson does not fit
+them, it tries the definitions of earlier releases, and adds a note with the current verdict to each
+step that differs.
 
-When a release changes a verdict, add the way in which it was decided before to `EARLIER_STATES`.
+When a release changes a verdict, add the previous definition to `EARLIER_STATES`.
 """
 
 import re
@@ -18,22 +19,23 @@ from ringscope.protocol.ring import Placement
 from ringscope.teaching.lessons.conditions import PROPERTY_NAMES, ConditionState
 from ringscope.teaching.lessons.lesson_file import LessonStep, ParsedLesson, ParsedStep
 
-#: How each note begins that is added to the text of a step.
+#: The first sentence of every note that is added to a step's text.
 NOTE_PREFIX = "This step relies on a verdict of an earlier release of Ringscope."
 
 _NAMES = "|".join(PROPERTY_NAMES)
 _PROPERTY_CONDITION = re.compile(rf"(?i)\bproperty\s+({_NAMES})\b")
-#: This condition includes that completeness holds.
+#: The condition "all list each other" also requires that the completeness property holds.
 _COMPLETE_CONDITION = re.compile(r"(?i)\ball\s+list\s+each\s+other\b")
 _VIOLATION_CAPTION = re.compile(rf"(?i)\b({_NAMES})[*`]* is violated\b")
 _STATUS_WORDS = {"holds": "holds", "open": "is open", "violated": "is violated"}
 
 
 class _RunningCopiesDurability:
-    """Durability as releases up to 0.10 defined it.
+    """Checks durability as releases up to 0.10 defined it.
 
-    It was violated for good as soon as no running peer had an acknowledged write, even if the disk
-    of a crashed peer still had it. The versions of the copies decided which write was the newest.
+    Durability was violated permanently as soon as no running peer had an acknowledged write, even
+    if the write was still on a crashed peer's disk. The newest write was the one with the highest
+    version.
     """
 
     def __init__(self, copies: CopyTracker) -> None:
@@ -43,7 +45,7 @@ class _RunningCopiesDurability:
         self._acknowledged_by_key: dict[str, CopyState] = {}
 
     def on_event(self, event: AnyEvent) -> None:
-        """Handle an event that the copy tracker has already received."""
+        """Update `is_violated`. The copy tracker must have received `event` already."""
         if isinstance(event, CopyStored) and event.cause == "write":
             self._pending_by_transaction[event.version[1]] = event.version, event.value is not None
         elif isinstance(event, OperationEnded):
@@ -61,7 +63,7 @@ class _RunningCopiesDurability:
 
 
 class _Release10State(ConditionState):
-    """The state of a run with the verdicts of release 0.10."""
+    """A `ConditionState` that uses release 0.10's definition of durability."""
 
     def __init__(self, placement: Placement) -> None:
         super().__init__(placement)
@@ -85,10 +87,10 @@ class _Release10State(ConditionState):
 
 
 class _Release9State(_Release10State):
-    """The state of a run with the verdicts of releases up to 0.9.
+    """A `ConditionState` that reports properties as releases up to 0.9 did.
 
-    There, a property held even if the run had not checked it. In 0.10 that was still so for an
-    author's claim that is always true.
+    Those releases reported "holds" even for a property that the run had not checked. Release 0.10
+    still did so for a user's invariant or liveness condition that is always true.
     """
 
     def standing(self, name: str) -> PropertyStatus | None:
@@ -96,7 +98,8 @@ class _Release9State(_Release10State):
         return "holds" if status == "open" and self._is_unchecked(name) else status
 
 
-#: The newest rules of a release, and the state with its verdicts. The latest release comes first.
+#: For each earlier release, newest first: its highest rules version, and the state class that
+#: reproduces its verdicts.
 EARLIER_STATES: Sequence[tuple[int, type[ConditionState]]] = (
     (9, _Release10State),
     (9, _Release9State),
@@ -104,7 +107,10 @@ EARLIER_STATES: Sequence[tuple[int, type[ConditionState]]] = (
 
 
 def earlier_states(lesson: ParsedLesson) -> list[type[ConditionState]]:
-    """Return the states with the verdicts that the author of `lesson` may have seen."""
+    """Return the state classes of the earlier releases that `lesson` may have been written for.
+
+    The newest release comes first. The list is empty if the lesson tests no property.
+    """
     if not depends_on_verdicts(lesson):
         return []
     return [state for rules, state in EARLIER_STATES if lesson.scenario.rules <= rules]
@@ -127,21 +133,22 @@ def properties_tested_by(step: ParsedStep) -> list[str]:
 def outdated_violations(
     lesson: ParsedLesson, step: LessonStep, changes: Sequence[PropertyChange]
 ) -> Iterator[str]:
-    """Yield the properties that the caption of a failure calls violated, although they are not.
+    """Yield the properties that a step's caption calls violated, but that are no longer violated.
 
-    A story waits only for ticks, and has the verdicts of its release in its captions.
+    This is needed for stories that an earlier release generated. Their steps wait only for ticks,
+    so the old verdicts appear only in the captions. Only steps marked `wrong` are checked.
     """
     if not step.wrong or lesson.scenario.rules > EARLIER_STATES[0][0]:
         return
     for name in map(str.lower, _VIOLATION_CAPTION.findall(step.text)):
-        # A story shows a violation of the very last tick one tick early.
+        # A story shows a violation in the last tick one tick early, so check the next tick too.
         around = [_find_change(changes, name, tick) for tick in (step.tick, step.tick + 1)]
         if all(change and change.standing != "violated" for change in around):
             yield name
 
 
 def describe_verdicts(names: Sequence[str], changes: Sequence[PropertyChange], tick: int) -> str:
-    """Return the note that gives today's verdicts on these properties after `tick` ticks."""
+    """Return a note that gives the current verdict on each named property after `tick` ticks."""
     sentences = [NOTE_PREFIX]
     for name in dict.fromkeys(names):
         if change := _find_change(changes, name, tick):

@@ -1,8 +1,9 @@
-"""Open a lesson that a server has stored, even if today's verdicts no longer fit it.
+"""Open a lesson that a server has stored, even if the current property verdicts do not fit it.
 
-The lesson was checked when it was shared, and its address may be printed in a handout. Its readers
-cannot fix it. `_earlier_verdicts` reproduces the known changes of verdicts exactly; this module is
-the last resort for all others. A lesson that is being written or shared is never treated this way.
+The lesson was valid when it was shared, and its address may be printed in a handout. Its readers
+cannot fix it. `_earlier_verdicts` reproduces the known changes of verdicts exactly, and this module
+is the last resort for all other changes. It is never used for a lesson that is being written or
+shared.
 """
 
 from msgspec.structs import replace
@@ -17,10 +18,10 @@ _NO_CONDITION = "What it describes no longer happens in this run, so it is shown
 
 
 def resolve_stored_lesson(lesson: ParsedLesson) -> Lesson:
-    """Return the resolved lesson, without the conditions and questions that no longer fit its run.
+    """Resolve a lesson, leaving out the conditions and questions that no longer fit its run.
 
-    The text of a step says what was left out. Raises `LessonError` if the lesson tests no property,
-    or has a mistake of another kind.
+    Each affected step gets a note that says what was left out. Raises `LessonError` if that does
+    not help, or if a lesson that tests no property fails to resolve.
     """
     may_be_outdated = depends_on_verdicts(lesson)
     while True:
@@ -38,9 +39,12 @@ def resolve_stored_lesson(lesson: ParsedLesson) -> Lesson:
 
 
 def _simplify(step: ParsedStep, *, is_never_reached: bool) -> ParsedStep | None:
-    """Return the step without its condition or without its question; None if that cannot help."""
+    """Return the step without its condition (if it is never reached) or without its question.
+
+    Returns None if the condition is reached and the step has no predictions to remove.
+    """
     if is_never_reached:
-        # This is true at any tick, so the step is shown at the tick of the step before it.
+        # "tick 0" is always true, so the step is shown at the same tick as the previous step.
         step = replace(step, wait=parse_condition("tick 0"))
         note = _NO_CONDITION
     elif step.predictions:

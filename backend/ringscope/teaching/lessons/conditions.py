@@ -1,7 +1,10 @@
-"""Conditions and predictions of lessons: a small grammar for tests of a run's snapshots.
+"""Parse the conditions that lesson steps wait for, and the predictions in their questions.
 
-A condition is one fact, or several joined by `and`; a fact may begin with `not`.  See
-`docs/reference/lessons.md`.
+A *condition* tests the state of a run at one moment, such as `peer 3 is down`. It consists of one
+or more facts joined by `and`, and each fact may begin with `not`. A *prediction* says whether or
+when conditions become true, such as `operation 3 ends after 5-12 ticks`.
+
+`docs/reference/lessons.md` lists all forms.
 """
 
 import re
@@ -32,7 +35,10 @@ from ringscope.workloads.answers import answer_text
 
 
 class StepPlace(NamedTuple):
-    """The `number` of a step, from 1, and its first line in the file, if that is found."""
+    """The location of a step in a lesson file, for error messages.
+
+    `number` counts the steps from 1. `line` is the step's first line, or None if it is unknown.
+    """
 
     number: int
     line: int | None
@@ -42,9 +48,12 @@ class StepPlace(NamedTuple):
 
 
 class LessonError(ValueError):
-    """A mistake in a lesson's file.  The message tells its author the place and what to do.
+    """A mistake in a lesson file. The message says where it is and how to fix it.
 
-    reason: the message without its file and step.  line: of the file, if one is to blame.
+    Attributes:
+        reason: The message without the file name and the step.
+        step: The step that has the mistake, if any.
+        line: The line of the mistake or of its step, if it is known.
     """
 
     def __init__(
@@ -54,17 +63,18 @@ class LessonError(ValueError):
         self.reason, self.step, self.line = reason, step, step.line if step else line
 
     def at(self, location: str | StepPlace) -> "LessonError":
-        """Return the same error with its file or its step in front of the message."""
+        """Return a copy of this error whose message begins with the given file name or step."""
         if isinstance(location, StepPlace):
             return type(self)(self.reason, location)
         return type(self)(self.reason, self.step, self.line, location)
 
 
 class ConditionState:
-    """The state of a run that conditions can test, built from its events.
+    """The state of a run that conditions can test, built from the run's events.
 
-    tick: number of ticks that are over.
-    lost: messages lost in the last one.
+    Attributes:
+        tick: The number of completed ticks.
+        lost: The number of messages that were lost in the last completed tick.
     """
 
     def __init__(self, placement: Placement) -> None:
@@ -72,19 +82,19 @@ class ConditionState:
         self.lost = 0
         self.membership = MembershipMatrix()
         self.copies = CopyTracker(self.membership, placement)
-        #: Operations that have started and ended, by transaction.
+        #: The operations that have started and ended, identified by their transaction numbers.
         self.started: set[int] = set()
         self.ended: dict[int, OperationEnded] = {}
-        #: Keys that operations have named.
+        #: The keys of all operations that have started.
         self.keys: set[str] = set()
         #: Peers that have started at least once.
         self.ever_started: set[int] = set()
-        #: Of users' nodes, by peer.
+        #: The current attribute values of each peer that runs a user's node.
         self.attributes: dict[int, dict[str, object]] = {}
         self.properties = PropertyMonitor(self.membership, self.copies, [])
 
     def on_event(self, event: AnyEvent) -> None:
-        """Handle `event`."""
+        """Update the state with the next event of the run."""
         self.membership.on_event(event)
         self.copies.on_event(event)
         self.properties.on_event(event)
@@ -103,15 +113,15 @@ class ConditionState:
                 self.tick, self.lost = tick + 1, lost
 
     def members(self) -> list[int]:
-        """Return the live members."""
+        """Return the peer numbers of the live members."""
         return [peer + 1 for peer in self.membership.live_members().nonzero()[0].tolist()]
 
     def standing(self, name: str) -> PropertyStatus | None:
-        """Return the status of a property, None before the first tick."""
+        """Return the status of the property `name`, or None if it has none yet."""
         return self.properties.standing(name)
 
     def observers(self, peer: int, suspecting: bool) -> list[int]:
-        """Return the other live members that list `peer`, or those that suspect it."""
+        """Return the other live members that list `peer` or, if `suspecting`, that suspect it."""
         matrix = self.membership.suspected if suspecting else self.membership.listed
         return [
             other
@@ -129,14 +139,17 @@ _NUMBER = r"(?>\d++(?:[,._'’]\d++)*)"
 
 
 class Condition(NamedTuple):
-    """A condition as the lesson's file has it, and as a function that tests a state."""
+    """A parsed condition: its text in the lesson file, and a function that evaluates it."""
 
     text: str
     test: ConditionTest
 
 
 def parse_condition(text: str) -> Condition:
-    """Return the condition in `text`; raises `LessonError` with the possible forms."""
+    """Parse a condition such as `peer 3 is down and not message lost`.
+
+    Raises `LessonError`, with examples of valid forms, if `text` is not a condition.
+    """
     facts = [_fact(fact.strip()) for fact in re.split(r"(?<=\s)(?:and|AND)(?=\s)", text.strip())]
     return Condition(text.strip(), lambda state: all(fact(state) for fact in facts))
 
@@ -156,7 +169,10 @@ def _fact(text: str) -> ConditionTest:
 
 
 def _plain(text: str, pattern: str) -> str:
-    """Return what a group with this pattern has matched, numbers and keywords in one spelling."""
+    """Normalise the spelling of numbers and keywords in `text`, which a regex group matched.
+
+    `pattern` is the pattern of that group. Free text, such as a key, is returned unchanged.
+    """
     if pattern in (".+", r"\S+"):
         return text
     try:
@@ -191,7 +207,7 @@ def _peer_state(peer: str, wanted: str) -> ConditionTest:
     def test(state: ConditionState) -> bool:
         matrix = state.membership
         up = index < len(matrix.up) and bool(matrix.up[index])
-        if wanted == "down":  # a peer that has not started yet is not down
+        if wanted == "down":  # A peer that has not started yet does not count as down.
             return not up and int(peer) in state.ever_started
         if wanted == "up":
             return up
@@ -232,7 +248,7 @@ def _operation(number: str, what: str) -> ConditionTest:
 
 def _returns(number: str, value: str) -> ConditionTest:
     word = read_word(value)
-    spellings = (value, word, answer_text(word))  # the answers of a workload are JSON
+    spellings = (value, word, answer_text(word))  # A workload's answers are JSON.
 
     def test(state: ConditionState) -> bool:
         ended = state.ended.get(int(number))
@@ -271,7 +287,8 @@ def _lost() -> ConditionTest:
 
 #: The properties that a lesson can wait for and highlight.
 PROPERTY_NAMES = [*dict.fromkeys(one.name for one in PROPERTIES + NODE_PROPERTIES + NODE_LIVENESS)]
-#: For each kind of fact: examples, its pattern, and a function that makes a test of the groups.
+#: For each kind of fact: an example for error messages, its pattern, and a function that builds the
+#: test from the pattern's groups.
 _FACTS: Sequence[tuple[str, str, TestFactory]] = (
     ("tick 120", r"tick (\d+)", _tick),
     ("members 10", r"members (\d+)", _members),
@@ -307,7 +324,8 @@ FORMS: Sequence[str] = tuple(form for form, _, _ in _FACTS)
 # --- predictions ----------------------------------------------------------------------------------
 
 
-#: By text of a condition: the numbers of ticks after which it is true, in ascending order.
+#: Maps a condition's text to the times at which it is true, in ascending order. A time is a number
+#: of completed ticks.
 ConditionTimes = Mapping[str, Sequence[int]]
 
 
@@ -318,13 +336,20 @@ class TickWindow(NamedTuple):
     last: int
 
     def first_of(self, ticks: Sequence[int]) -> int | None:
-        """Return the first of the sorted `ticks` within the window, None if there is none."""
+        """Return the first of the sorted `ticks` that is in the window, or None."""
         index = bisect_left(ticks, self.first + 1)
         return ticks[index] if index < len(ticks) and ticks[index] <= self.last else None
 
 
 class Prediction(NamedTuple):
-    """The `when` of a choice, its conditions, and a function that checks it in a window."""
+    """A parsed `when` field, which says in which case an answer to a question is right.
+
+    Attributes:
+        text: The prediction as the author wrote it.
+        conditions: The conditions that occur in it.
+        comes_true: Evaluates the prediction, given the times at which each condition is true and
+            the window from the question's step to the end of the run.
+    """
 
     text: str
     conditions: Sequence[Condition]
@@ -332,10 +357,14 @@ class Prediction(NamedTuple):
 
 
 def parse_prediction(text: str) -> Prediction:
-    """Return the prediction in `text`; raises `LessonError`.
+    """Parse a prediction about what happens after a step. Raises `LessonError` if it is invalid.
 
-    `X`: X becomes true after the step.  `never X`: it does not.  `X after 5-12 ticks`: it does, 5
-    to 12 ticks after the step.  `X before Y`: it does, and Y later or not at all.
+    With conditions X and Y, the forms are:
+
+    - `X`: X becomes true.
+    - `never X`: X does not become true.
+    - `X after 5-12 ticks`: X first becomes true 5 to 12 ticks after the step.
+    - `X before Y`: X becomes true, and Y becomes true later or never.
     """
     text = text.strip()
     if re.match(r"(?i)never\s", text):

@@ -1,4 +1,4 @@
-"""Exercises: lessons in which the learner writes a node.  Each step has runs that test it."""
+"""Load exercises: lessons in which the learner writes a node, and test runs check each step."""
 
 import tomllib
 from collections.abc import Sequence
@@ -8,13 +8,20 @@ import msgspec
 
 from ringscope.testcases import TESTCASES_DIR
 
-#: In the order of the list.
+#: The names of the exercises, in the order in which the dashboard lists them.
 _NAMES = ("write-detector", "write-store", "write-raft")
 
 
 class Expectation(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A `condition` of lessons that is true in all ticks from `first` to `last`, or at least
-    `once`.  `otherwise`: what it means if not, in a sentence."""
+    """A condition that must be true during a range of ticks in an exercise's test run.
+
+    Attributes:
+        condition: A lesson condition, such as `peer 3 removed by all`.
+        first: The first tick of the range.
+        last: The last tick of the range, inclusive.
+        otherwise: The sentence that the learner sees if the expectation is not met.
+        once: Whether it is enough that the condition is true in one tick, instead of in all.
+    """
 
     condition: str
     first: int
@@ -24,12 +31,19 @@ class Expectation(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class StepTest(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A `scenario`, or the name of a shipped one, that is played with the seeds 1 to `seeds`.
+    """A scenario that tests the learner's node, and the results that its runs must have.
 
-    No handler may raise, no invariant be violated, and a test of the course must get full marks.
-    properties: must hold at the end.
-    answers: by operation, its outcome or the value that it reads; `|` separates alternatives.
-    max_messages: of a peer in a tick, on average.
+    In every test, no handler may raise an exception and no invariant may be violated. A scenario
+    that is one of the course's tests must also get full marks.
+
+    Attributes:
+        scenario: The text of a scenario, or the name of a shipped scenario.
+        seeds: The scenario is run once with each seed from 1 to this number.
+        properties: The properties that must hold at the end.
+        answers: For each operation, the expected outcome, or the expected value for a read.
+            `|` separates alternatives.
+        expect: Conditions that must be true in certain ticks.
+        max_messages: The limit on the average number of messages per peer and tick.
     """
 
     scenario: str
@@ -41,7 +55,12 @@ class StepTest(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class ExerciseStep(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A step.  `goal`: what its tests demand.  `solution`: methods to add or to replace."""
+    """One step of an exercise, with the tests that the learner's node must pass.
+
+    Attributes:
+        goal: A description of what the tests require.
+        solution: The source of the methods to add or replace in order to pass the step.
+    """
 
     title: str
     text: str
@@ -52,8 +71,12 @@ class ExerciseStep(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Exercise(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """An exercise.  `node`: name of its skeleton, and of the learner's file.  `outlook`: what to
-    try after the last step."""
+    """A lesson in which the learner writes a node in several steps.
+
+    Attributes:
+        node: The name of the skeleton node, and of the learner's file without `.py`.
+        outlook: Suggestions for what to try after the last step.
+    """
 
     name: str
     title: str

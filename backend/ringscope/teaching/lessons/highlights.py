@@ -1,9 +1,9 @@
-"""Find the highlights of a lesson's step that would not change its picture.
+"""Warn about highlights that would have no visible effect on a lesson's step.
 
-The page ignores such a highlight, so an author could believe that the picture shows something that
-it does not. These are warnings and not errors, because earlier releases accepted them.
+The page ignores these highlights, so an author could believe that the picture shows something that
+it does not. They cause warnings instead of errors, because earlier releases accepted them.
 
-The rules here describe what `frontend/src/learn/ScenePicture.svelte` draws.
+The rules here mirror what `frontend/src/learn/ScenePicture.svelte` draws.
 """
 
 from collections.abc import Container, Iterator, Sequence
@@ -24,7 +24,7 @@ _MARKED_BY_VIEW = {
 
 
 class StepFacts(NamedTuple):
-    """What a run has to show at one step.
+    """The parts of a run that are available for highlighting at one step of a lesson.
 
     Attributes:
         views: The views that the page offers for this run.
@@ -42,7 +42,7 @@ class StepFacts(NamedTuple):
 def find_ineffective_highlights(
     highlights: Sequence[Highlight], form: LessonForm, facts: StepFacts
 ) -> Iterator[str]:
-    """Yield a warning for each highlight that changes nothing, with the reason."""
+    """Yield a warning, with the reason, for each highlight that has no visible effect."""
     for highlight in highlights:
         if reason := _find_reason(highlight, highlights, form, facts):
             yield f"The highlight '{highlight.kind} {highlight.what}' changes nothing: {reason}."
@@ -62,7 +62,7 @@ def _find_reason(
     if kind == "key" and what not in facts.keys:
         return "no client has used the key yet. Wait for an operation on it"
     if form == "story":
-        # A story turns these two into a number in the middle of the ring.
+        # A story shows these two highlights as a count in the middle of the ring.
         is_counted = (kind, what) in (("view", "members"), ("panel", "operations"))
         if kind in ("view", "panel", "observer") and what != "ring" and not is_counted:
             return 'a story shows only the ring. Remove it, or the line form = "story"'

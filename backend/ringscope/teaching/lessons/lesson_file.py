@@ -1,4 +1,9 @@
-"""Lessons: their TOML files, the parsed form, and the resolved form that the page shows."""
+"""Define the three forms of a lesson, and read and write lesson files.
+
+`LessonSource` mirrors the TOML file. `ParsedLesson` adds the parsed scenario and conditions.
+`Lesson` is the resolved form that the page shows, in which a run has determined the tick of each
+step and the right answers.
+"""
 
 import json
 import re
@@ -31,12 +36,18 @@ from ringscope.why.operation_trace import OperationTrace
 # --- resolved: the simulator has decided ticks, answers and figures -------------------------------
 
 
-#: What the stage shows: also the highlighted views and panels of the workbench, or only the ring.
+#: The layout of a lesson. "workbench" can show highlighted views and panels, while "story" shows
+#: only the ring.
 LessonForm = Literal["workbench", "story"]
 
 
 class Choice(msgspec.Struct, frozen=True):
-    """A possible answer: whether the simulator did this, and the explanation after answering."""
+    """One possible answer to a question in a lesson.
+
+    Attributes:
+        right: Whether this is the correct answer.
+        because: The explanation that is shown after the learner has answered.
+    """
 
     text: str
     right: bool
@@ -44,10 +55,12 @@ class Choice(msgspec.Struct, frozen=True):
 
 
 class QuizQuestion(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A question to answer before the run continues; exactly one choice is right.
+    """A question to answer before the run continues. Exactly one choice is right.
 
-    decided: number of ticks that are over when the run has shown the answer; left out if that is
-    at the next step, or if the question is no prediction.
+    Attributes:
+        ask: The text of the question.
+        decided: The number of completed ticks at which the run reveals the answer. It is omitted
+            if that happens at the next step, or if the question is not a prediction.
     """
 
     ask: str
@@ -56,14 +69,17 @@ class QuizQuestion(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Highlight(msgspec.Struct, frozen=True):
-    """Something to highlight, such as `peer`, `3`."""
+    """Something that a step points out on the page. For peer 3, `kind` is "peer", `what` "3"."""
 
     kind: Literal["peer", "key", "operation", "observer", "view", "panel", "property"]
     what: str
 
 
 class Carrier(msgspec.Struct, frozen=True):
-    """A message of `kind` from `source`, after which `target` listed `member`."""
+    """The message that caused peer `target` to add `member` to its member list.
+
+    `kind` is the type of the message, and `source` is its sender.
+    """
 
     kind: str
     source: int
@@ -72,21 +88,24 @@ class Carrier(msgspec.Struct, frozen=True):
 
 
 class LessonStep(msgspec.Struct, frozen=True):
-    """A step: the run plays until `tick` ticks are over, then text and question are shown.
+    """One step of a lesson: the run advances to `tick`, then the text and question are shown.
 
-    text: paragraphs, with `*emphasis*` and code between backticks.
-    question: to be answered before the next step.
-    chapter: title of the chapter that begins here, else "".
-    since: a story plays the run from this number of ticks to `tick`; None: it only shows `tick`.
-    asked: messages and answers of the highlighted operations.
-    hunt: scenario in which the learner has to find a failure before the question; else None.
-    wrong: whether it shows a wrong answer or a mistake, in the colour of failure.
-    suggest: action lines without `AT <tick>`, for the learner to try in a branch from here.
-    values: peers and the values of their copies of the highlighted key.
-    offers: the label of a button for each line of `suggest`.
-    carrier: the message that has just made the highlighted observer list the highlighted peer;
-    null if there is none. It is known only for users' code.
-    warnings: for the lesson's author, about highlights that change nothing.
+    Attributes:
+        tick: The number of completed ticks at this step.
+        text: Paragraphs that may contain `*emphasis*` and code between backticks.
+        question: A question that the learner must answer before the next step.
+        chapter: The title of the chapter that begins here, or "".
+        since: The time from which a story animates the run up to `tick`. If null, only `tick`
+            is shown.
+        asked: The messages and answers of the highlighted operations.
+        hunt: The text of a scenario in which the learner must find a failure before the question.
+        wrong: Whether the step shows a wrong answer or a mistake, and is coloured as a failure.
+        suggest: Action lines without `AT <tick>` that the learner can try in a branch from here.
+        values: The copies of the highlighted key, as (peer, value) pairs.
+        offers: The button label for each line of `suggest`.
+        carrier: The message that has just made the highlighted observer list the highlighted peer,
+            if any. It is known only for users' code.
+        warnings: Warnings for the author about highlights that have no effect.
     """
 
     tick: int
@@ -106,12 +125,12 @@ class LessonStep(msgspec.Struct, frozen=True):
 
 
 def button_labels(lines: Iterable[str]) -> list[str]:
-    """Return the label of a button for each action line; an operation is its own label."""
+    """Return a button label for each action line. A client operation's label is the line itself."""
 
     def label(line: str) -> str:
         try:
             action = parse_action(line, 0)
-        except ScenarioError:  # the operation of a workload
+        except ScenarioError:  # A workload's operation cannot be parsed without the workload.
             return line
         return action.button_label() if isinstance(action, Fault) else line
 
@@ -119,7 +138,7 @@ def button_labels(lines: Iterable[str]) -> list[str]:
 
 
 class LessonInfo(msgspec.Struct, frozen=True):
-    """An entry in the list of lessons.  `minutes`: roughly how long it takes."""
+    """An entry in the list of lessons. `minutes` is the estimated time to take the lesson."""
 
     name: str
     title: str
@@ -129,7 +148,7 @@ class LessonInfo(msgspec.Struct, frozen=True):
 
 
 class Lesson(msgspec.Struct, frozen=True):
-    """A lesson.  `conf`: text of its scenario, with a seed."""
+    """A lesson that is ready to be shown. `conf` is the text of its scenario, with the seed."""
 
     name: str
     title: str
@@ -144,7 +163,7 @@ class Lesson(msgspec.Struct, frozen=True):
 
 
 class ChoiceSource(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A possible answer, right if the prediction `when` comes true."""
+    """A possible answer in a lesson file. It is right if the prediction `when` comes true."""
 
     text: str
     when: str
@@ -152,7 +171,14 @@ class ChoiceSource(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class QuestionSource(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A question with choices or, in a step with a `hunt`, with rules: the store lacks one."""
+    """A question as it is written in a lesson file.
+
+    Attributes:
+        ask: The text of the question.
+        choices: The possible answers to an ordinary question.
+        rules: Replaces `choices` in a step with a `hunt`. These are names of protocol rules, and
+            the learner must pick the rule that the buggy store lacks.
+    """
 
     ask: str
     choices: Sequence[ChoiceSource] = ()
@@ -160,15 +186,16 @@ class QuestionSource(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class StepSource(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A step.
+    """A step as it is written in a lesson file.
 
-    wait: condition that the run has to reach; "" if there is a `hunt`.
-    name: for placeholders `{name}` in later texts.
-    chapter: title of the chapter that begins here.
-    span: number of ticks that are played before the step.
-    hunt: name of a store in which the learner has to find a failure.
-    wrong: the step has the colour of failure.
-    suggest: action lines without `AT <tick>`; *Try it yourself* begins at this step.
+    Attributes:
+        wait: The condition that the run must reach, or "" if the step has a `hunt`.
+        name: Lets this and later texts refer to the step's tick with the placeholder `{name}`.
+        chapter: The title of the chapter that begins here.
+        span: The number of ticks that are animated before the step.
+        hunt: The name of a buggy store in which the learner must find a failure.
+        wrong: Whether the step is coloured as a failure.
+        suggest: Action lines without `AT <tick>` that *Try it yourself* offers at this step.
     """
 
     text: str
@@ -184,7 +211,7 @@ class StepSource(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class LessonSource(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """The content of a lesson's file.  `scenario`: a text, or the name of a shipped one."""
+    """The content of a lesson file. `scenario` is a scenario's text, or a shipped one's name."""
 
     title: str
     summary: str
@@ -196,7 +223,13 @@ class LessonSource(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class EditedLesson(msgspec.Struct, frozen=True):
-    """A lesson for an editor: its file as `text` and as values, and what the run makes of it."""
+    """A lesson in the three forms that the editor needs.
+
+    Attributes:
+        text: The TOML file.
+        source: The fields of that file.
+        lesson: The result of running the lesson's scenario.
+    """
 
     text: str
     source: LessonSource
@@ -204,7 +237,10 @@ class EditedLesson(msgspec.Struct, frozen=True):
 
 
 def parse_source(text: str) -> LessonSource:
-    """Return the content of a lesson's file; raises `LessonError` with the line of the mistake."""
+    """Read the fields of a lesson from TOML text, without parsing its conditions or scenario.
+
+    Raises `LessonError`, with the line of the mistake if it is known.
+    """
     try:
         return msgspec.convert(read_toml(text, LessonSource), LessonSource)
     except tomllib.TOMLDecodeError as error:
@@ -216,7 +252,7 @@ def parse_source(text: str) -> LessonSource:
 
 
 def format_source(source: LessonSource) -> str:
-    """Return the TOML file of a lesson."""
+    """Return the text of a TOML file for `source`, leaving out fields with default values."""
     lines = [*_assignments(source, "steps")]
     for step in source.steps:
         lines += ["", "[[steps]]", *_assignments(step, "question")]
@@ -233,18 +269,19 @@ def _assignments(table: msgspec.Struct, without: str) -> Iterator[str]:
         value = getattr(table, field.name)
         if field.name == without or value in (field.default, []):
             continue
-        # JSON strings and lists are valid in TOML, but for one control character.
+        # JSON strings and lists are valid TOML, except that TOML requires DEL to be escaped.
         text = json.dumps(value, ensure_ascii=False).replace("\x7f", "\\u007f")
         if isinstance(value, str) and "\n" in value:
             quotes = '\\"' if '"""' in value or value.endswith('"') else '"'
-            parts = text[1:-1].split("\\\\")  # the n after an escaped backslash is a letter
+            # Split at escaped backslashes, so that an "n" after one is not read as a newline.
+            parts = text[1:-1].split("\\\\")
             text = "\\\\".join(part.replace("\\n", "\n").replace('\\"', quotes) for part in parts)
             text = f'"""\n{text}"""'
         yield f"{field.name} = {text}"
 
 
 def step_location(text: str, number: int) -> StepPlace:
-    """Return the place of a step in the text of its lesson."""
+    """Return the location of step `number`, counted from 1, in the text of a lesson file."""
     lines = enumerate(text.split("\n"), start=1)
     heads = [number for number, line in lines if line.strip().startswith("[[steps]]")]
     return StepPlace(number, heads[number - 1] if number <= len(heads) else None)
@@ -257,7 +294,7 @@ _SYNTAX = (
 
 
 def _toml_mistake(text: str, error: str) -> LessonError:
-    """Return the error of the TOML parser with the line that it is about, and the usual syntax."""
+    """Convert a TOML parser error to a `LessonError` that quotes the line and adds syntax help."""
     message, _, location = error.partition(" (at ")
     if found := re.match(r"line (\d+)", location):
         line = split_lines(text)[int(found[1]) - 1]
@@ -266,7 +303,7 @@ def _toml_mistake(text: str, error: str) -> LessonError:
 
 
 _UNKNOWN_FIELD = "Object contains unknown field"
-#: Phrases of msgspec, and what stands for them in messages to authors of lessons.
+#: Phrases in msgspec's errors, and the plainer words that lesson authors see instead.
 _PHRASES = {
     "Object missing required field": "there is no",
     _UNKNOWN_FIELD: "there is no field",
@@ -281,7 +318,10 @@ _TABLES = {"choices": ChoiceSource, "question": QuestionSource, "steps": StepSou
 
 
 def _field_mistake(text: str, error: str) -> LessonError:
-    """Return msgspec's error in plain words, with the step in place of `$.steps[2].wait`."""
+    """Convert a msgspec validation error to a `LessonError` in plain words.
+
+    A path such as `$.steps[2].wait` is replaced by the step's number and line, and the field.
+    """
     message, _, path = error.partition(" - at `$")
     for phrase, words in _PHRASES.items():
         message = message.replace(phrase, words)
@@ -300,21 +340,23 @@ def _field_mistake(text: str, error: str) -> LessonError:
 # --- parsed: conditions and scenario are valid ----------------------------------------------------
 
 
-#: The largest lesson, in bytes.
+#: The maximum size of a lesson file, in bytes.
 MAX_FILE = 200_000
-#: Of a lesson with a node that names no rules: those of the first release with nodes.
+#: The default rules version for a lesson that runs a user's node. It is the version of the first
+#: release that supported nodes.
 _NODE_RULES = 7
-#: What a step can highlight on the page.
+#: The views and panels that a step can highlight.
 VIEWS = ("ring", "attributes", "members", "messages", "history", "counts")
 PANELS = ("selected", "faults", "grade", "properties", "operations", "timeline")
 
 
 class ParsedStep(msgspec.Struct, frozen=True):
-    """A step with parsed conditions.
+    """A lesson step whose condition, highlights and predictions have been parsed.
 
-    location: for error messages.
-    wait: None for a hunt.
-    predictions: of the question's choices.
+    Attributes:
+        location: Where the step is in the file, for error messages.
+        wait: The condition to wait for, or None if the step has a `hunt` instead.
+        predictions: The prediction of each choice of the step's question.
     """
 
     location: StepPlace
@@ -325,7 +367,7 @@ class ParsedStep(msgspec.Struct, frozen=True):
 
 
 class ParsedLesson(msgspec.Struct, frozen=True):
-    """A lesson that is ready to be resolved by a run."""
+    """A lesson whose scenario and steps have been parsed, but whose scenario has not been run."""
 
     name: str
     source: LessonSource
@@ -334,7 +376,7 @@ class ParsedLesson(msgspec.Struct, frozen=True):
 
 
 def read_lesson(path: Path) -> ParsedLesson:
-    """Read the lesson at `path`; raises `LessonError`, also if the file cannot be read."""
+    """Read and parse a lesson file. Raises `LessonError` if it is invalid or unreadable."""
     try:
         text = read_file(path, MAX_FILE).reported(path.name)
     except OSError as error:
@@ -345,7 +387,7 @@ def read_lesson(path: Path) -> ParsedLesson:
 
 
 def parse_lesson(text: str, name: str) -> ParsedLesson:
-    """Parse the text of the file `name`.toml; raises `LessonError`."""
+    """Parse the TOML text of the lesson called `name`. Raises `LessonError` if it is invalid."""
     try:
         return _parse(name, unwrap(text.removeprefix("\ufeff")).text)
     except LessonError as error:
@@ -368,7 +410,7 @@ def _parse(name: str, text: str) -> ParsedLesson:
 
 
 def _with_keys(step: ParsedStep, keys: Container[object]) -> ParsedStep:
-    """Return the step with its highlighted keys as the scenario has read them."""
+    """Return the step with its highlighted keys normalised to match the scenario's `keys`."""
     highlights = [
         one if one.what in keys else Highlight(one.kind, read_word(one.what))
         for one in step.highlights
@@ -397,7 +439,10 @@ def _parse_step(location: StepPlace, source: StepSource) -> ParsedStep:
 
 
 def _check_hunt(source: StepSource) -> None:
-    """Raise `LessonError` unless the store of a step lacks one of the rules in its question."""
+    """Raise `LessonError` unless a `hunt` step names a buggy store and has a valid question.
+
+    The question must list known rules, including the rule that this store lacks.
+    """
     if source.hunt not in BUGGY_STORES:
         raise LessonError(
             f"there is no store {source.hunt!r} to hunt; name one of {_quoted(BUGGY_STORES)}"
@@ -445,7 +490,8 @@ def _scenario(name: str, source: LessonSource) -> Scenario:
     elif not re.search(r"(?im)^[^\w#/;%\n]*SEED[^\w#]+\d", text):
         raise LessonError("the scenario has no seed; add a line such as seed = 7 before [[steps]]")
     try:
-        # The steps fit one run only, and lessons of release 0.6 do not name its rules.
+        # The steps fit only one particular run. Lessons from release 0.6 name no rules version, so
+        # the default must be the oldest version.
         scenario = parse_scenario(text, name, "scenario", OLDEST_RULES)
         return parse_scenario(text, name, "scenario", _NODE_RULES) if scenario.code else scenario
     except ScenarioError as error:

@@ -1,7 +1,8 @@
-"""Resolves lessons: runs the scenario, and fills in what the lesson's file leaves to the run.
+"""Resolve a lesson: run its scenario, and fill in everything that depends on the run.
 
-The run decides the tick of each step, the right choice of each question, and all ticks and replica
-sets in texts, so that a lesson cannot claim something that does not happen.
+The run determines the tick of each step, the right choice of each question, and the values of
+placeholders such as `{tick}` in the texts. This keeps a lesson from describing something that does
+not happen. The module also lists and caches the lessons in the lessons folder.
 """
 
 import re
@@ -57,11 +58,14 @@ _TICKS = re.compile(r"\bticks? (\d+)")
 
 
 class TextValues(msgspec.Struct, frozen=True):
-    """The values of placeholders.
+    """The values for the placeholders in the texts of one lesson step.
 
-    tick, named: number of ticks that are over at the step, and at each named step.  Texts show the
-    last tick that is over, one less.
-    replica_sets: by key.
+    Times are numbers of completed ticks. Texts show the last completed tick, which is one less.
+
+    Attributes:
+        tick: The time of this step.
+        named: The time of each named step so far.
+        replica_sets: The replicas of each key that occurs in a placeholder.
     """
 
     tick: int
@@ -70,7 +74,7 @@ class TextValues(msgspec.Struct, frozen=True):
 
 
 def keys_named(step: StepSource) -> Iterator[str]:
-    """Yield the keys in placeholders for replica sets."""
+    """Yield the key of each `{replicas of KEY}` placeholder in the step's texts."""
     for text in _texts(step):
         for name in _PLACEHOLDER.findall(text):
             if name.startswith(_REPLICAS):
@@ -78,7 +82,7 @@ def keys_named(step: StepSource) -> Iterator[str]:
 
 
 def fill_placeholders(text: str, values: TextValues) -> str:
-    """Return `text` with values for its placeholders; raises `LessonError` for an unknown one."""
+    """Replace placeholders such as `{tick}` in `text`. Raises `LessonError` for unknown names."""
 
     def value_of(placeholder: re.Match[str]) -> str:
         name = placeholder[1]
@@ -100,9 +104,9 @@ def fill_placeholders(text: str, values: TextValues) -> str:
 
 
 def check_ticks(step: StepSource, scenario: Scenario) -> None:
-    """Raise `LessonError` if a text names a tick that is not in the scenario.
+    """Raise `LessonError` if a step's text says "tick N", but the scenario does not mention N.
 
-    Such a tick would be wrong as soon as the run changes; a placeholder is not.
+    A hard-coded tick could become wrong when the run changes, so authors must use a placeholder.
     """
     written = set(re.findall(r"\b(?:AT|UNTIL)\s+(\d+)", scenario.text))
     for text in _texts(step):
@@ -127,10 +131,13 @@ def _texts(step: StepSource) -> Iterator[str]:
 
 
 class ConditionTracker:
-    """Observes the run of a lesson; collects when its conditions are true, and the replica sets.
+    """Observes a lesson's run, and records when each of the lesson's conditions is true.
 
-    times: see `ConditionTimes`.
-    replica_sets: by key, and then by number of ticks that are over.
+    A time is a number of completed ticks.
+
+    Attributes:
+        times: Maps each condition's text to the times at which it is true.
+        replica_sets: For each key in a placeholder, a list of its replica sets, indexed by time.
     """
 
     def __init__(self, lesson: ParsedLesson, _state: type[ConditionState] = ConditionState) -> None:
@@ -150,7 +157,7 @@ class ConditionTracker:
         self._test_conditions()
 
     def on_event(self, event: AnyEvent) -> None:
-        """Handle `event`."""
+        """Record the next event of the run, and test all conditions if it ends a tick."""
         self.state.on_event(event)
         if isinstance(event, TickEnded):
             self._test_conditions()
@@ -160,7 +167,7 @@ class ConditionTracker:
             self._started.append(event)
 
     def _facts(self, ticks: int) -> StepFacts:
-        """Return what the page can show after the first `ticks`."""
+        """Return the views, properties, keys and operations that exist after `ticks` ticks."""
         scenario, offered = self._scenario, self._scenario.capabilities
         properties = {kind.name for kind in properties_of(scenario)} | {"assumptions", "faults"}
         optional = {
@@ -173,7 +180,11 @@ class ConditionTracker:
         return StepFacts(views, properties, {event.key for event in started}, len(started))
 
     def values(self, key: str, ticks: int) -> list[tuple[int, str]]:
-        """Return peers and the values of `key` that they stored last in the first `ticks`."""
+        """Return (peer, value) pairs for the copies of `key` after `ticks` ticks.
+
+        Each pair has the last value that the peer stored. Peers that last stored a deletion are
+        left out.
+        """
         last = {copy.peer: copy.value for copy in self._stored[key] if copy.tick < ticks}
         return [(peer, value) for peer, value in last.items() if value is not None]
 
@@ -190,10 +201,10 @@ class _NeverTrueError(LessonError):
 
 
 def resolve_lesson(lesson: ParsedLesson) -> Lesson:
-    """Run the scenario and return the resolved lesson.
+    """Run the lesson's scenario, and determine the ticks, right answers and texts of its steps.
 
-    A lesson with old rules that does not fit today's verdicts gets those of an earlier release.
-    Raises `LessonError` if the run does not do what the lesson expects.
+    If a lesson with an old rules version does not fit the current property definitions, those of
+    earlier releases are tried. Raises `LessonError` if the run does not do what the lesson expects.
     """
     today = ConditionTracker(lesson)
     try:
@@ -206,9 +217,10 @@ def resolve_lesson(lesson: ParsedLesson) -> Lesson:
 
 
 def _resolve(lesson: ParsedLesson, tracker: ConditionTracker, today: ConditionTracker) -> Lesson:
-    """Run the scenario with `tracker`, which decides the steps.
+    """Run the scenario with `tracker` as its observer, and build the steps from what it records.
 
-    `today` has today's verdicts. It is either `tracker`, or has already observed the whole run.
+    `today` uses the current property definitions. It is either `tracker` itself, or another tracker
+    that has already observed the whole run.
     """
     cluster = RunInputs.of(lesson.scenario).play([tracker])
     try:
@@ -234,7 +246,7 @@ def _with_todays_verdicts(
     tracker: ConditionTracker,
     today: ConditionTracker,
 ) -> LessonStep:
-    """Return the step, with a note if it relies on a verdict that is different today."""
+    """Return the step, with a note added if it relies on a property verdict that has changed."""
     changes = today.state.properties.changes
     names = list(_earlier_verdicts.outdated_violations(lesson, step, changes))
     predicted = [c.text for prediction in parsed.predictions for c in prediction.conditions]
@@ -248,9 +260,9 @@ def _with_todays_verdicts(
 
 
 def _ticks(steps: Sequence[ParsedStep], tracker: ConditionTracker, end: int) -> Iterator[int]:
-    """Yield for each step the number of ticks that are over when its condition is first true.
+    """Yield the time (in completed ticks) at which each step's condition is first true.
 
-    The search begins at the previous step.  A hunt has the tick of the step before it.
+    Each search begins at the previous step's time. A `hunt` step keeps that time.
     """
     reached = 0
     for step in steps:
@@ -301,7 +313,7 @@ def _steps(
 
 
 def _find_carrier(rerun: Rerun, highlights: Sequence[Highlight], tick: int) -> Carrier | None:
-    """Return the message that made the highlighted observer list a highlighted peer in `tick`."""
+    """Find the message in `tick` that made the highlighted observer list a highlighted peer."""
     observer = next((int(h.what) for h in highlights if h.kind == "observer"), None)
     peers = {int(h.what) for h in highlights if h.kind == "peer"}
     if observer is None or not peers or tick < 0 or not has_handlers(rerun.scenario):
@@ -318,7 +330,8 @@ def _find_carrier(rerun: Rerun, highlights: Sequence[Highlight], tick: int) -> C
 
 def _trace(rerun: Rerun, operation: int) -> OperationTrace:
     operations = rerun.cache.operations
-    for _ in () if operations else rerun.ticks():  # the first call fills the cache
+    # The first call runs the scenario once to fill the cache.
+    for _ in () if operations else rerun.ticks():
         pass
     if operation not in operations:
         raise LessonError(f"there is no operation {operation} in this run")
@@ -332,7 +345,11 @@ def _question(
     values: TextValues,
     following: int | None,
 ) -> QuizQuestion | None:
-    """Return the question of a step, if it has one; `following`: the tick of the next step."""
+    """Return the step's question with the right choice marked, or None if it has no question.
+
+    `following` is the tick of the next step. Raises `LessonError` unless exactly one choice comes
+    true, or if that choice is true already.
+    """
     source = step.source.question
     if source is None:
         return None
@@ -369,7 +386,7 @@ def _question(
 
 
 def _rule(store: BuggyStore, missing: str) -> Choice:
-    """Return the rule of `store` as a choice; the rule `missing` is the right one."""
+    """Return the choice for the rule that `store` lacks. It is right if that rule is `missing`."""
     if store.rule == missing:
         return Choice(store.rule_text, True, f"{store.bug} {store.other_systems}")
     because = f"This store keeps that rule. Without it you would see something else: {store.bug}"
@@ -377,7 +394,7 @@ def _rule(store: BuggyStore, missing: str) -> Choice:
 
 
 def _describe_times(step: ParsedStep, times: ConditionTimes, window: TickWindow) -> str:
-    """Return a sentence on when the conditions of the choices come true."""
+    """Describe when each condition of the step's choices comes true, for an error message."""
     conditions = {c.text for prediction in step.predictions for c in prediction.conditions}
     first = {text: window.first_of(times[text]) for text in sorted(conditions)}
     return ", ".join(
@@ -410,7 +427,7 @@ def _check_suggestions(
 # --- the lessons that come with Ringscope ---------------------------------------------------------
 
 
-#: The order in which lessons are listed: each builds on those before it.
+#: The order in which lessons are listed. Each lesson builds on the previous ones.
 ORDER = (
     "joining", "gossip", "crash", "t-fail", "quorum", "quorum-lost", "two-rounds", "stabilisation",
     "partition", "detective", "paper-gossip", "paper-chord", "paper-cassandra",
@@ -419,7 +436,7 @@ _FOLDER = TESTCASES_DIR / "lessons"
 
 
 def lesson_files() -> dict[str, Path]:
-    """Return the lessons' files by name, in the order of the list; lessons of users come last."""
+    """Return the path of each lesson by name, in display order. Users' lessons come last."""
     files = {path.stem: path for path in sorted(_FOLDER.glob("*.toml"))}
     return {
         name: files[name] for name in sorted(files, key=lambda name: (*ORDER, name).index(name))
@@ -427,18 +444,21 @@ def lesson_files() -> dict[str, Path]:
 
 
 def get_lesson(name: str) -> Lesson:
-    """Return the resolved lesson `name`; raises `LessonError`, and `KeyError` if there is none."""
+    """Return the resolved lesson called `name`. It is cached until its file changes.
+
+    Raises `KeyError` if there is no such lesson, and `LessonError` if it has a mistake.
+    """
     path = lesson_files()[name]
     return _resolved(path, path.stat().st_mtime_ns)
 
 
 def lesson_infos() -> list[LessonInfo]:
-    """Return the list of lessons.  The summary of one with a mistake is the error message."""
+    """Return an entry for each lesson. An invalid lesson has its error message as its summary."""
     return [_info(name, path) for name, path in lesson_files().items()]
 
 
 def forget_lessons() -> None:
-    """Let all lessons be resolved again: a node that they may name has changed."""
+    """Clear the lesson caches. Call this when a node that lessons may use has changed."""
     _parsed.cache_clear()
     _resolved.cache_clear()
 
@@ -452,7 +472,8 @@ def _info(name: str, path: Path) -> LessonInfo:
     return LessonInfo(name, source.title, source.summary.strip(), source.minutes, len(lesson.steps))
 
 
-# `modified` is part of the key, so that authors see their changes without a restart.
+# The unused `modified` argument is part of the cache key, so that authors see their changes without
+# a restart.
 
 
 @lru_cache(maxsize=100)

@@ -1,4 +1,4 @@
-"""Checks a learner's node against a step of an exercise, and says why it fails."""
+"""Test a learner's node against one step of an exercise, and explain the first failure."""
 
 from collections.abc import Iterator
 from typing import NamedTuple
@@ -19,7 +19,7 @@ from ringscope.simulation.inputs import RunInputs
 from ringscope.teaching.lessons.conditions import ConditionState, parse_condition
 from ringscope.teaching.lessons.exercise import ExerciseStep, StepTest
 
-#: What an operation with each outcome did, and what one should do.
+#: The wording of each outcome, as in "the operation succeeded" and "it should succeed".
 _OUTCOMES = {
     "success": ("succeeded", "succeed"),
     "failure": ("was refused", "be refused"),
@@ -29,10 +29,15 @@ _OUTCOMES = {
 
 
 class StepResult(msgspec.Struct, frozen=True):
-    """Whether a step is `passed`, and the `reason`.
+    """The result of testing a learner's node against one step of an exercise.
 
-    The run `conf` shows it after `tick` ticks; `key` and `operation`: of a wrong answer.
-    `brief`: a shorter reason, if that quotes an exception.
+    Attributes:
+        reason: Why the step failed or, if it passed, how many runs were checked.
+        conf: The scenario of the run that failed, or of the first run if the step passed.
+        tick: The number of completed ticks at which that run shows the result.
+        key: The key of the operation that got a wrong answer, if any.
+        operation: The number of that operation.
+        brief: A shorter form of `reason` if it quotes an exception, otherwise "".
     """
 
     passed: bool
@@ -53,7 +58,10 @@ class _Failure(NamedTuple):
 
 
 def check_step(step: ExerciseStep, code: NodeCode) -> StepResult:
-    """Play the runs of `step` with `code` up to the first failure; raises `ScenarioError`."""
+    """Run the step's tests with the learner's `code`, and stop at the first failure.
+
+    Raises `ScenarioError` if a test's scenario cannot be used with this code.
+    """
     runs = [(test, one) for test in step.tests for one in _scenarios(test, code)]
     for test, scenario in runs:
         failure = next(_TestRun(test, scenario).failures(), None)
@@ -75,7 +83,7 @@ def _scenarios(test: StepTest, code: NodeCode) -> list[Scenario]:
 
 
 class _TestRun:
-    """One run of a test."""
+    """Runs one test of an exercise with one seed, and checks the results."""
 
     def __init__(self, test: StepTest, scenario: Scenario) -> None:
         self._test, self._scenario = test, scenario
@@ -85,7 +93,7 @@ class _TestRun:
         self._sent = 0
 
     def failures(self) -> Iterator[_Failure]:
-        """Play it as far as failures are asked for."""
+        """Yield the failures in order. The run advances only as far as the caller iterates."""
         for tick in RunInputs.of(self._scenario).rerun(checkpoints=False).ticks():
             for event in tick.events:
                 self._state.on_event(event)

@@ -1,4 +1,4 @@
-"""The TOML of a lesson as people type it: copied, with curly quotes, or with `wrong = Yes`."""
+"""Read a lesson's TOML despite common typing mistakes, such as curly quotes or `wrong = Yes`."""
 
 import re
 import tomllib
@@ -8,16 +8,18 @@ from ringscope.intake import unwrap
 from ringscope.intake.typed_values import read_as
 from ringscope.intake.values import ZERO_WIDTH, normalize
 
-#: Each repair reads the whole file again; together they read at most so many characters.
+#: The file is parsed again after each fixed line. This limits the total number of characters
+#: parsed.
 _MAX_READ = 1_000_000
 _TABLE = re.compile(r"(?i)\[+steps[.\w]*\]+\s*")
 _ASSIGNMENT = re.compile(r"([\w-]+)\s*[=:]\s*(.*)")
 
 
 def read_toml(text: str, kind: type) -> object:
-    """Return the table in `text`, with the values that `kind` asks for; raises `TOMLDecodeError`.
+    """Parse TOML leniently, and convert its values to the field types of the struct `kind`.
 
-    Only lines that TOML refuses are respelled, so the texts of a lesson keep their quotes.
+    Quotes and values are corrected only in lines that the parser rejects, so curly quotes inside a
+    lesson's texts are kept. Raises `TOMLDecodeError` if a line cannot be corrected.
     """
     with suppress(tomllib.TOMLDecodeError):
         return read_as(tomllib.loads(text), kind)
@@ -36,7 +38,7 @@ def read_toml(text: str, kind: type) -> object:
 
 
 def split_lines(text: str) -> list[str]:
-    """Return the lines that the errors of `read_toml` count."""
+    """Split `text` into lines that match the line numbers in the errors of `read_toml`."""
     return re.split(r"\r{0,2}\n|\r", unwrap(text.rstrip("\x1a")).text)
 
 

@@ -1,11 +1,13 @@
-"""Builds the story of any run: a lesson with one step and caption for each turning point.
+"""Build the story of a run: a lesson with one captioned step for each important event.
 
-Captions follow from the events of the run (`StoryFacts`), and reasons from explanations by the
-engine (`ringscope.why`), so that they cannot contain what did not happen.  No text depends
-on the name of a scenario.
+1. `StoryFacts` collects facts from the run's events.
+2. `StoryContext` chooses one key for the story to follow.
+3. `group_scenes`, `node_scenes`, `ClientScenes` and `wrong_scenes` propose scenes.
+4. The scenes are sorted by time, and the least important are dropped if there are too many.
+5. `ringscope.why` adds the causes of failures.
 
-`group_scenes`, `node_scenes`, `ClientScenes` and `wrong_scenes` make the scenes, and follow one
-key (`StoryContext`).
+Captions are derived only from these facts and causes, so they cannot describe something that did
+not happen. No caption depends on the name of the scenario.
 """
 
 import re
@@ -58,13 +60,14 @@ from ringscope.why.operation_trace import (
 from ringscope.why.outcome import OutcomeCauses
 from ringscope.why.violation import ExplainedViolation
 
-#: The most scenes of a story.  By weight, in this order: scenes are left out above this number.
+#: For each weight, lowest first: scenes of that weight are dropped while the story has more than
+#: this many scenes.
 _MAX_SCENES = {1: 12, 2: 16}
-#: With more peers, stories have neither properties nor reasons for outcomes: these take much time.
+#: In larger runs, stories neither check properties nor explain outcomes, because both are slow.
 _MAX_EXPLAINED_PEERS = 250
-#: Up to this many operations are all traced.
+#: If at most this many operations could get a scene, all of them are traced at once.
 _ALL_TRACED = 100
-#: The participle for each change of peers.
+#: The past participle for each kind of peer change, as in "peer 3 has come back".
 _DONE = {"crashed": "crashed", "left": "left", "joined": "joined", "returned": "come back"}
 
 
@@ -73,10 +76,16 @@ def build_story(
     ticks: Iterable[ComputedTick] | None = None,
     monitor: PropertyMonitor | None = None,
 ) -> Iterator[Lesson]:
-    """Yield the story of a run in stages: its first scene, all scenes, and these with reasons.
+    """Run a scenario, and yield increasingly complete versions of its story.
 
-    ticks: all of the run, from a caller that computes them anyway and tells `rerun.cache` of them.
-    monitor: judges these `ticks` anyway.
+    The first version has only the opening scene, and is available early. The next has all scenes.
+    If something went wrong and the run is not too large, a last version adds the causes.
+
+    Args:
+        rerun: The run to describe.
+        ticks: All ticks of the run, if the caller computes them anyway. The caller must also
+            record them in `rerun.cache`.
+        monitor: A monitor that already checks the properties of these `ticks`.
     """
     scenario = rerun.scenario
     is_explained = scenario.peers <= _MAX_EXPLAINED_PEERS
@@ -115,8 +124,9 @@ def build_story(
     def untraced(scenes: Sequence[Scene]) -> list[OperationView]:
         return [o for scene in scenes for o in scene.operations if o.transaction not in traces]
 
-    # Tracing thousands of operations is slow.  So tell the story without traces first, and trace
-    # only the operations that got a scene; with their traces, others may get one.
+    # Tracing thousands of operations is slow. So we build the scenes without traces first, and
+    # trace only the operations that got a scene. The traces may give other operations a scene, so
+    # we repeat this.
     wanted = shown if len(shown) <= _ALL_TRACED else untraced(tell())
     for attempt in range(3):
         traces |= trace_operations(rerun, (rerun.cache.operations[o.transaction] for o in wanted))
@@ -138,14 +148,15 @@ def build_story(
 def build_log_story(
     events: Iterable[AnyEvent], replicas: int, name: str, checks: Sequence[Check] = ()
 ) -> Lesson:
-    """Return the story of a log, in which messages, suspicions and reasons are unknown.
+    """Return the story of a run that is known only from the events in its log.
 
-    checks: its grade.
+    A log does not show messages, suspicions or causes, so the story has none of them. `checks` is
+    the log's grade, which the last scene reports.
     """
     run, first = StoryFacts(Placement(replicas)), None
     for event in events:
         if isinstance(event, CopyStored | CopyDropped):
-            continue  # not all copies are in the log, so their numbers would be wrong
+            continue  # A log shows only some of the copies, so counts of copies would be wrong.
         run.on_event(event)
         if first is None and isinstance(event, TickEnded):
             first = opening_scene(run)
@@ -181,7 +192,10 @@ def _scenes(
 
 
 def _select(found: Sequence[Scene]) -> list[Scene]:
-    """Return the most important scenes.  They also mention changes of peers in others."""
+    """Return the most important scenes, with their times and chapters adjusted.
+
+    If the scene of a crash, leave or join is dropped, the next remaining scene mentions the change.
+    """
     kept = [scene for scene in found if scene.weight]
     for weight, most in _MAX_SCENES.items():
         light = [i for i, scene in enumerate(kept) if scene.weight == weight]
@@ -189,7 +203,7 @@ def _select(found: Sequence[Scene]) -> list[Scene]:
         kept = [scene for i, scene in enumerate(kept) if i not in dropped]
     left_out = [scene.change for scene in found if scene.change and scene not in kept]
     kept = _cut_short(kept)
-    mentioned: dict[int, list[GroupChange]] = {}  # by index of the scene that mentions them
+    mentioned: dict[int, list[GroupChange]] = {}  # Keyed by the index of the mentioning scene.
     for change in left_out:
         i = next(i for i, later in enumerate(kept) if later.tick > change.tick)
         mentioned.setdefault(i, []).append(change)
@@ -207,9 +221,10 @@ def _select(found: Sequence[Scene]) -> list[Scene]:
 
 
 def _cut_short(scenes: Sequence[Scene]) -> list[Scene]:
-    """Return the scenes, none ending after the next: a story does not step back in time.
+    """Shorten each scene that ends after a later scene, so that the story never goes back in time.
 
-    That concerns the first scene of a chapter.  It loses its note, which is about its end.
+    This can happen to a chapter's first scene, which is sorted by its start. A shortened scene
+    loses its note, because the note describes the original end.
     """
     ends = [*accumulate((scene.tick for scene in reversed(scenes)), min)][::-1]
     return [
@@ -219,7 +234,7 @@ def _cut_short(scenes: Sequence[Scene]) -> list[Scene]:
 
 
 def _in_chapters(scenes: Iterable[Scene]) -> Iterator[Scene]:
-    """Yield the scenes; one that belongs to an earlier chapter gets its title, `continued`."""
+    """Yield the scenes, adding the title "X, continued" where they return to a chapter X."""
     chapter = ""
     for scene in scenes:
         if scene.part_of not in ("", chapter):
@@ -232,11 +247,11 @@ def _in_chapters(scenes: Iterable[Scene]) -> Iterator[Scene]:
 
 def _mention(changes: Iterable[GroupChange]) -> str:
     """Return a sentence such as `In the meantime peer 3 has crashed and come back.`"""
-    done: dict[int, list[str]] = {}  # by peer
+    done: dict[int, list[str]] = {}  # Keyed by peer.
     for change in changes:
         for peer in change.peers:
             done.setdefault(peer, []).append(_DONE[change.what])
-    peers: dict[str, list[int]] = {}  # by what they have done
+    peers: dict[str, list[int]] = {}  # Keyed by what the peers have done.
     for peer, what in done.items():
         peers.setdefault(" and ".join(what[-2:]), []).append(peer)
     some = [f"{name_peers(some)} {verb(len(some))} {what}" for what, some in peers.items()]
@@ -249,7 +264,7 @@ def _ends_badly(scene: Scene) -> bool:
 
 
 def _with_reason(scene: Scene, causes: Mapping[int, OutcomeCauses]) -> Scene:
-    """Return the scene, with the causes if its operation ends badly."""
+    """Add the causes to the scene's note if its operation did not succeed or got a wrong answer."""
     if not _ends_badly(scene) or not (found := causes.get(scene.operations[0].transaction)):
         return scene
     return scene._replace(
@@ -258,7 +273,7 @@ def _with_reason(scene: Scene, causes: Mapping[int, OutcomeCauses]) -> Scene:
 
 
 def _the_reason(roots: Iterable[Incident]) -> Iterator[str]:
-    """Yield a sentence about root causes, if there are any."""
+    """Yield one sentence that lists the root causes, or nothing if there are none."""
     causes, peers = [], dict[str, list[int]]()
     for cause in roots:
         if fault := cause.fault:
@@ -266,7 +281,7 @@ def _the_reason(roots: Iterable[Incident]) -> Iterator[str]:
         elif cause.peer is not None:
             did = {"leaving": "left", "returned": "came back"}.get(cause.kind, cause.kind)
             peers.setdefault(did, []).append(cause.peer)
-    deeds: dict[str, list[str]] = {}  # by the peers that did them
+    deeds: dict[str, list[str]] = {}  # Keyed by a phrase that names the peers.
     for did, some in peers.items():
         deeds.setdefault(name_peers(sorted({*some})), []).append(did)
     causes = [f"{who} {join_words(did)}" for who, did in deeds.items()] + causes
@@ -276,7 +291,6 @@ def _the_reason(roots: Iterable[Incident]) -> Iterator[str]:
 
 
 def _describe_causes(outcome: OutcomeCauses, is_wrong: bool) -> Iterator[str]:
-    """Yield the sentences about the causes of an outcome."""
     yield from _the_reason(outcome.faults)
     if outcome.over is not None:
         yield f"That was over by tick {outcome.over}, so the peers had time enough to recover."
@@ -311,7 +325,7 @@ def _lesson(name: str, conf: str, scenes: Sequence[Scene], trace: TraceOperation
 
 
 def story_to_toml(lesson: Lesson) -> str:
-    """Return the TOML file of a story, so that a teacher can edit captions and scenes."""
+    """Return a story as the text of a lesson file, so that a teacher can edit it."""
     steps = []
     for step, following in zip(lesson.steps, [*lesson.steps[1:], None], strict=True):
         question = None
@@ -324,7 +338,7 @@ def story_to_toml(lesson: Lesson) -> str:
             question = QuestionSource(step.question.ask, choices)
         highlights = [f"{one.kind} {one.what}" for one in step.highlights]
         span = step.tick - (step.tick if step.since is None else step.since)
-        # Braces would be placeholders, and a lesson names no tick that the run decides.
+        # A lesson file would read braces as placeholders, and rejects hard-coded tick numbers.
         text = re.sub(r" at tick \d+", "", step.text).translate({ord("{"): "(", ord("}"): ")"})
         wait = f"tick {step.tick}"
         steps.append(
@@ -347,15 +361,16 @@ def story_to_toml(lesson: Lesson) -> str:
     )
 
 
-#: By outcome of an operation: the condition for it in a lesson's file.
+#: The verb for each outcome in a lesson condition, as in "operation 3 times out".
 _ENDS = {end: OUTCOME_WORDS[end].present for end in ("success", "failure", "timeout")}
 
 
 def _question(scene: Scene, following: Scene | None) -> QuizQuestion | None:
-    """Return a question about the following scene, if that is the end of one open operation.
+    """Return a question that asks for the outcome which the following scene reveals, or None.
 
-    There is none before a new chapter, which explains something that the learner cannot know yet,
-    nor before a wrong answer, which is none of the choices.
+    The following scene must be about one operation that has not ended yet. There is no question
+    before a new chapter, which explains something that the learner cannot know yet. There is also
+    none before a wrong answer or a lost operation, because no choice would match.
     """
     if following is None or not following.reveals_outcome or len(following.operations) != 1:
         return None

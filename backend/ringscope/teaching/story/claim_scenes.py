@@ -1,4 +1,4 @@
-"""Scenes of a false claim of a node's author: the values that broke it, and how they came about."""
+"""Show which values violated a user's invariant or liveness condition, and how they arose."""
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
@@ -15,12 +15,15 @@ from ringscope.why.facts.fact import NAMED
 from ringscope.why.nodes.counterexample import Counterexample
 from ringscope.why.violation import CLAIMS, ExplainedViolation
 
-#: Changes of each peer's values, and of all, that a story tells in any case.
+#: How many of the last changes before a violation get a scene: for each peer, and in total.
 _CHANGES, _MAX_CHANGES = 3, 6
 
 
 def false_claims(rerun: Rerun, run: StoryFacts) -> dict[str, ExplainedViolation]:
-    """Return the first violations of `invariant` and `eventually`, if they last."""
+    """Return the first violation of the properties `invariant` and `eventually`, by name.
+
+    A property is included only if it is still violated at the end of the run.
+    """
     verdicts = summarize_properties(run.properties.changes if run.properties else ())
     return {
         one.name: ExplainedViolation(rerun, one.name)
@@ -32,9 +35,10 @@ def false_claims(rerun: Rerun, run: StoryFacts) -> dict[str, ExplainedViolation]
 def with_counterexamples(
     scenes: Sequence[Scene], claims: Mapping[str, ExplainedViolation]
 ) -> list[Scene]:
-    """Return the scenes with the values that broke a claim, and with their last changes.
+    """Add the offending values to the scene of each violation in `claims`.
 
-    Other scenes leave out a value that does not last, though here it may be the point.
+    For an invariant, this also adds scenes for the last changes of those values. Ordinary scenes
+    skip short-lived values, but such a value may be the cause here.
     """
     told = [*scenes]
     for name, violation in claims.items():
@@ -57,7 +61,7 @@ def with_counterexamples(
 def claim_causes(
     scenes: Sequence[Scene], claims: Mapping[str, ExplainedViolation]
 ) -> dict[int, Sequence[Incident]]:
-    """Return the root causes of false claims by the index of their scene."""
+    """Return the root causes of each violation in `claims`, keyed by the index of its scene."""
     found = {_index(scenes, name, one): one for name, one in claims.items()}
     return {index: one.causes.roots for index, one in found.items() if index is not None}
 
@@ -81,7 +85,7 @@ def _caption(held: ValuesHeld) -> str:
 
 
 def _states(held: ValuesHeld) -> Iterator[str]:
-    """Yield each value as code, a word without its quotes, as other captions show a role."""
+    """Yield each value formatted as code. Single words lose their quotes, as in other captions."""
     for place, value in held.values.items():
         word = re.fullmatch(r"'([A-Za-z]\w*)'", value)
         yield as_code(f"{place} = {word[1] if word else value}" if value else place)
@@ -89,6 +93,6 @@ def _states(held: ValuesHeld) -> Iterator[str]:
 
 
 def _tells_the_same(scene: Scene, change: Scene) -> bool:
-    """Return whether a scene of a state has all that the scene of a `change` has."""
+    """Return whether `scene` already shows the same tick, peer and values as the scene `change`."""
     is_there = scene.tick == change.tick and change.highlights[0] in scene.highlights
     return is_there and not scene.violates and {*change.states} <= {*scene.states}

@@ -1,4 +1,4 @@
-"""Scenes of client operations: requests, answers, and what the client cannot know."""
+"""Build the scenes of client operations: their requests, answers and timeouts."""
 
 from bisect import bisect_right
 from collections import Counter
@@ -27,15 +27,15 @@ from ringscope.why.operation_trace import OperationTrace
 
 #: Operations that start within this number of ticks count as simultaneous.
 _SIMULTANEOUS_TICKS = 3
-#: A story tells this many timeouts; its end counts all.
+#: At most this many timeouts get a scene. The closing scene counts all of them.
 _MAX_TIMEOUTS = 8
 
-#: Returns the messages and answers of an operation.
+#: A function that returns the messages and answers of an operation.
 TraceOperation = Callable[[OperationView], OperationTrace]
 
 
 def describe_request(operation: OperationView) -> str:
-    """Return what a client does, such as `asks peer 8 for coffee`."""
+    """Return a phrase that describes the client's request, such as `asks peer 8 for coffee`."""
     if operation.request:
         return f"sends {quote_names(operation.request)} to peer {operation.coordinator}"
     kind = OPERATIONS[operation.kind]
@@ -48,7 +48,7 @@ def _needed(one: OperationView) -> str:
 
 
 def _filled(form: str, operation: OperationView) -> str:
-    """Return a form of words with the operation's texts, such as `change coffee to white`."""
+    """Fill in a template with the operation's key and values, giving `change coffee to white`."""
     kind = OPERATIONS[operation.kind]
     texts = dict(zip(kind.operand_names, operation.operands, strict=True))
     named = {"key": operation.key, "value": operation.value, **texts}
@@ -56,14 +56,15 @@ def _filled(form: str, operation: OperationView) -> str:
 
 
 def _verb(operation: OperationView) -> str:
-    """Return the phrase up to its first object, such as `ask for`."""
+    """Return the verb that describes the operation, such as `ask for`."""
     return OPERATIONS[operation.kind].phrase.partition(" {")[0]
 
 
 class ClientScenes:
-    """Makes the scenes of operations that show something new.
+    """Builds the scenes of client operations, giving more weight to those that show something new.
 
-    failure: sentence about an operation that failed; a log does not show the reason.
+    `failure` is the sentence that reports a failed operation. It is a parameter because a log does
+    not show why an operation failed.
     """
 
     def __init__(self, story: StoryContext, trace: TraceOperation, failure: str) -> None:
@@ -71,17 +72,22 @@ class ClientScenes:
         self._trace = trace
         self._failure = failure
         self._starts = Counter((one.started, one.kind) for one in story.operations)
-        #: By tick of a crowd: the end of the scenes of the operation that the story follows.
+        #: Maps the tick at which operations started to the end of their "saved anyway" scene. The
+        #: summary of a crowd must not come before that scene.
         self._followed_until: dict[int, int] = {}
 
     def scenes(self) -> Iterator[Scene]:
-        """Yield the scenes in the order of the operations, those with many clients around them."""
+        """Yield the scenes of the operations, in the order of the operations.
+
+        A *crowd* is a large batch of operations that start in one tick. The scenes that introduce
+        crowds come first, and the scenes that sum up their results come last.
+        """
         yield from self._crowds()
         followed = [*filter(self._story.is_followed, self._story.operations)]
-        covered: set[int] = set()  # by the scene of an earlier operation
+        covered: set[int] = set()  # Operations that an earlier scene has covered.
         timeouts = 0
-        values: dict[str, str | None] = {}  # by key: last known value
-        unanswered: dict[str, OperationView] = {}  # by key: last operation without an answer
+        values: dict[str, str | None] = {}  # The last known value of each key.
+        unanswered: dict[str, OperationView] = {}  # Each key's last unanswered operation.
         for i, one in enumerate(followed):
             if one.transaction in covered:
                 continue
@@ -123,7 +129,7 @@ class ClientScenes:
     # --- many clients ----------------------------------------------------------------------------
 
     def _crowds(self) -> Iterator[Scene]:
-        """Yield a scene for each tick in which many operations start, if some time out."""
+        """Yield a scene for each tick in which many operations start, if any of them times out."""
         for tick, crowd in self._story.crowds.items():
             timeouts = [one for one in crowd if one.outcome == "timeout"]
             if not timeouts:
@@ -138,7 +144,7 @@ class ClientScenes:
             yield Scene(tick, tick + 1, title, note, 3, "Many clients", highlights)
 
     def _crowd_results(self) -> Iterator[Scene]:
-        """Yield for each crowd a scene with the number of operations without an answer."""
+        """Yield a scene that counts the unanswered operations, for each crowd that has any."""
         for tick, crowd in self._story.crowds.items():
             bad = [one for one in crowd if one.outcome in ("timeout", "lost")]
             if not bad:
@@ -171,7 +177,7 @@ class ClientScenes:
             elif holders and kind.stores:
                 title += f" {peers} now {verb(len(holders), 'keeps', 'keep')} it."
             elif not self._run.offered.has_versions:
-                # A user's node, such as a counter, may store something else.
+                # A user's node, such as a counter, may store a different value than the one sent.
                 title = f"A client {describe_request(one)}. It is told that this is done."
             if not kind.needs_key and story.is_new("create"):
                 weight, chapter = 3, "A key"
@@ -183,7 +189,7 @@ class ClientScenes:
         return Scene(start, end, title, note, weight, chapter, highlights, (one,), True)
 
     def _explain_replicas(self, one: OperationView, holders: Sequence[int]) -> str:
-        """Return why a new key is stored at `holders`, "" if the ring does not explain it."""
+        """Explain why a new key is at `holders`, or return "" if the ring is not the reason."""
         missing = {*one.replicas} - {*holders}
         replicas = self._run.replica_set(self._story.key, one.started, missing)
         crashed = {
@@ -209,7 +215,7 @@ class ClientScenes:
         quorum = f"{number_word(one.quorum)} {verb(one.quorum, 'is', 'are')}"
         weight = 2 if one.key == story.key and story.is_new("read") else 0
         key, value = quote_names(one.key), quote_names(one.value)
-        if not self._run.offered.shows_rounds:  # how many answers it needs is unknown
+        if not self._run.offered.shows_rounds:  # The number of required answers is unknown.
             title, note = f"A client {describe_request(one)}. It gets {value}.", ""
         elif is_repeated:
             title = f"A client asks for {key} once more. It gets {value}."
@@ -264,12 +270,17 @@ class ClientScenes:
         yield Scene(start, end, title, note, weight, "", highlights, (one,), True)
 
     def _timeout(self, one: OperationView, request: str, highlights: Highlights) -> Iterator[Scene]:
-        """Yield the scenes of a timeout: too few replies, the end, and a write that took effect."""
+        """Yield up to three scenes for an operation that timed out.
+
+        They show that too few replicas reply, that the operation times out, and that a write was
+        stored anyway.
+        """
         start, end = one.started + 1, (one.ended or 0) + 1
         trace = self._trace(one)
         replied = min(trace.since + 3, end)
         replies = sum(answer.tick <= replied for answer in trace.answers)
-        # A peer without an answer in this round may have sent one that did not count.
+        # A replica with no answer in the trace may still have sent a reply that did not count. In
+        # that case we must not say that too few replicas replied.
         heard = {m.source for m in trace.messages if m.arrives and m.target == one.coordinator}
         heard |= {one.coordinator} & {*one.replicas, *trace.replicas}
         is_counted = trace.writes or heard <= {answer.peer for answer in trace.answers}
@@ -304,7 +315,7 @@ class ClientScenes:
         yield from self._written_anyway(one, end)
 
     def _written_anyway(self, one: OperationView, end: int) -> Iterator[Scene]:
-        """Yield a scene if a write without an answer has been stored."""
+        """Yield a scene if a write that timed out was stored anyway."""
         story = self._story
         if one.key != story.key or not OPERATIONS[one.kind].stores:
             return
@@ -323,7 +334,10 @@ class ClientScenes:
     # --- partitions ------------------------------------------------------------------------------
 
     def _on_all_sides(self, operations: Sequence[OperationView]) -> Scene | None:
-        """Return a scene if clients on all sides of a partition sent the same kind of request."""
+        """Return one scene for all `operations` if each side of a partition has one, else None.
+
+        The operations must have the same kind and key.
+        """
         first = operations[0]
         splits = [c for c in self._run.changes if c.tick <= first.started and c.sides]
         if not splits or splits[-1].what == "ended":
@@ -351,7 +365,7 @@ class ClientScenes:
         return Scene(start, end, title, note, 3, "", highlights, tuple(asked), True)
 
     def _count_on_sides(self, one: OperationView, sides: Sequence[Sequence[int]]) -> str:
-        """Return how many answers an operation needs, and how many copies each side has."""
+        """Describe how many answers the operation needs, and how many copies each side has."""
         holders = self._story.values(one.started).keys()
         numbers = [len(holders & {*side}) for side in sides]
         copies = [count(numbers[0], "copy", "copies"), *map(number_word, numbers[1:])]
@@ -367,7 +381,7 @@ def _all_succeeded(operations: Sequence[OperationView]) -> bool:
 
 
 def _describe_outcomes(operations: Sequence[OperationView]) -> str:
-    """Return the outcomes of the same request on all sides of a partition, without a full stop."""
+    """Describe the outcomes of one request on each side of a partition, without a full stop."""
     kind, two = OPERATIONS[operations[0].kind], len(operations) == 2
     successes = [one for one in operations if one.outcome == "success"]
     all_ = "Both" if two else f"All {number_word(len(operations))}"

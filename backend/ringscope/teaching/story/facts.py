@@ -1,8 +1,7 @@
-"""The facts that a story needs: changes of the group, who noticed them when, and the copies of
-keys.
+"""Collect the facts for a story: changes of the group, when peers noticed them, and key copies.
 
-Times are numbers of snapshots, the ticks computed before them: an event of tick t first shows in
-snapshot t + 1.
+A *snapshot* is the state of the run after a number of completed ticks, and is identified by that
+number. So an event in tick t is first visible in snapshot t + 1.
 """
 
 from bisect import bisect_right
@@ -47,15 +46,16 @@ from ringscope.scenario import Scenario
 from ringscope.scenario.capabilities import STORE_CAPABILITIES
 from ringscope.simulation.play import EventDispatcher
 
-#: Changes of peers and faults.
+#: What happened: the first four apply to peers, and "began" and "ended" apply to faults.
 GroupChangeKind = Literal["crashed", "left", "joined", "returned", "began", "ended"]
 
 
 class GroupChange(NamedTuple):
-    """A change of the group in `tick`: of `peers`, or the begin or end of a `fault`.
+    """A crash, leave, join or return of `peers`, or the start or end of a `fault`, in one tick.
 
-    sides: the sides of a partition, if no message gets from one to another.
-    with_disk: peers that restarted with their copies.
+    Attributes:
+        sides: The peers on each side if the fault is a complete partition, otherwise empty.
+        with_disk: Whether the peers restarted with their stored copies.
     """
 
     tick: int
@@ -67,7 +67,10 @@ class GroupChange(NamedTuple):
 
 
 class ListingCounts(NamedTuple):
-    """How many of the `others`, the other live members, list and suspect a peer."""
+    """How many members list a given peer in one snapshot, and how many suspect it.
+
+    `others` is the number of live members other than that peer.
+    """
 
     snapshot: int
     listed: int
@@ -76,7 +79,10 @@ class ListingCounts(NamedTuple):
 
 
 class CrossSplitCounts(NamedTuple):
-    """Number of entries that member lists have about peers on other sides of a partition."""
+    """The number of member list entries for peers on another side of a partition, in a snapshot.
+
+    `listed` counts all of these entries, and `suspected` counts those that are suspected.
+    """
 
     snapshot: int
     listed: int
@@ -84,7 +90,10 @@ class CrossSplitCounts(NamedTuple):
 
 
 class Relisting(NamedTuple):
-    """In `tick`, `observer` added `member` again, which is down, and which it had `removed`."""
+    """Records that `observer` added `member` to its list again in `tick`, although it is down.
+
+    `removed` is the tick in which the observer had removed that member.
+    """
 
     tick: int
     observer: int
@@ -93,7 +102,7 @@ class Relisting(NamedTuple):
 
 
 class StoredCopy(NamedTuple):
-    """A copy: its value (None: deleted), its version, and why it was stored."""
+    """One peer's copy of a key, and why it was stored. `value` is None for a deletion."""
 
     value: str | None
     version: tuple[int, int, int]
@@ -101,19 +110,29 @@ class StoredCopy(NamedTuple):
 
 
 class StoryFacts:
-    """Collects the facts of a story from the events of a run; `placement`: of its ring.
+    """Observes the events of a run, and collects the facts that its story needs.
 
-    complete_since: snapshots from which on all live members list each other (True), or no longer
-    do.
-    false_suspicions: snapshots from which on this number of live members are suspected.
-    forgotten: the ticks in which the store was told to go on without a peer, with these.
-    relistings: only of users' nodes, since the built-in lists are too large to follow each entry.
-    counts: copies there are, copies that keys lack, and keys without any.
-    first: number of peers that start with the run; complete: first snapshot in which they all list
-    each other, or None.
-    properties: of the run of the scenario `judged`, or a monitor that the caller feeds; or None.
-    offered: by the peers of the scenario `played`, else by the store; nodes: what users' code did.
-    has_lists, has_ring: whether peers keep member lists, and place keys on the ring.
+    A snapshot is identified by its number of completed ticks.
+
+    Args:
+        placement: How keys are placed on the ring.
+        judged: The scenario whose properties to check, or a monitor that the caller passes the
+            events to. If None, no properties are checked.
+        played: The scenario that is run. If None, the built-in store is assumed.
+
+    Attributes:
+        offered: The capabilities of the peers.
+        has_lists: Whether the peers have member lists.
+        keeps_lists: Whether a user's node maintains those lists itself.
+        has_ring: Whether the peers place keys on the ring.
+        nodes: The states, notes and errors of users' nodes.
+        complete_since: (snapshot, whether all live members list each other), for each change.
+        false_suspicions: (snapshot, number of suspected live members), for each change.
+        forgotten: (tick, peer) for each time that the store was told to go on without a peer.
+        relistings: Recorded only for users' nodes. The built-in lists are too large for that.
+        counts: The current numbers of copies, of missing copies, and of keys without any copy.
+        first: The number of peers that the run starts with.
+        complete: The first snapshot in which at least that many members all list each other.
     """
 
     def __init__(
@@ -135,7 +154,8 @@ class StoryFacts:
         self.false_suspicions: list[tuple[int, int]] = [(0, 0)]
         self.forgotten: list[tuple[int, int]] = []
         self.relistings: list[Relisting] = []
-        self._removed: dict[tuple[int, int], int] = {}  # tick by observer and member that is down
+        # Maps (observer, member that is down) to the tick of the removal.
+        self._removed: dict[tuple[int, int], int] = {}
         self.counts = (0, 0, 0)
         self._lost = [(0, 0)]
         self._membership = MembershipMatrix()
@@ -148,11 +168,11 @@ class StoryFacts:
         self._operations = OperationTracker()
         self.first = 0
         self.complete: int | None = None
-        self._processed = -1  # value of `MembershipMatrix.changes`
+        self._processed = -1  # The last value of `MembershipMatrix.changes` that was handled.
         self._members: list[tuple[int, NDArray[np.intp]]] = [(0, np.zeros(0, np.intp))]
-        self._listing_counts: dict[int, list[ListingCounts]] = defaultdict(list)  # by peer
+        self._listing_counts: dict[int, list[ListingCounts]] = defaultdict(list)  # Keyed by peer.
         self._sides: tuple[NDArray[np.intp], ...] = ()
-        self._number = 0  # counts changes of copies, to order those of one tick
+        self._number = 0  # Numbers the changes of copies, to keep their order within a tick.
         self._stored: dict[str, list[tuple[int, int, int, StoredCopy | None]]] = defaultdict(list)
         self._emptied: list[tuple[int, int, int, None]] = []
         self._handlers: dict[type[Any], Callable[[Any], None]] = {
@@ -178,7 +198,7 @@ class StoryFacts:
         self._trackers = EventDispatcher(filter(None, trackers))
 
     def on_event(self, event: AnyEvent) -> None:
-        """Record `event`."""
+        """Update the facts with the next event of the run."""
         for handle in self._trackers[type(event)]:
             handle(event)
         if handler := self._handlers.get(type(event)):
@@ -188,41 +208,49 @@ class StoryFacts:
 
     @property
     def operations(self) -> Sequence[OperationView]:
-        """The client operations, in order."""
+        """The client operations so far, in the order in which they started."""
         return [*self._operations.operations.values()]
 
     def operation(self, transaction: int) -> OperationView:
-        """Return the operation with this number."""
+        """Return the client operation with this transaction number."""
         return self._operations.operations[transaction]
 
     def members(self, snapshot: int) -> Sequence[int]:
-        """Return the live members in a snapshot."""
+        """Return the live members after `snapshot` ticks."""
         members: list[int] = _at(self._members, snapshot)[1].tolist()
         return members
 
     def lost_at(self, snapshot: int) -> int:
-        """Return the number of keys without a copy in a snapshot."""
+        """Return the number of keys that have lost all their copies after `snapshot` ticks."""
         return int(_at(self._lost, snapshot)[1])
 
     def replica_set(self, key: str, snapshot: int, down: Iterable[int] = ()) -> tuple[int, ...]:
-        """Return the replica set of `key` in a snapshot, primary first.
+        """Return the replicas of `key` after `snapshot` ticks, with the primary first.
 
-        down: peers that count as members, as for a peer that has not noticed their crash.
+        The peers in `down` are counted as members too. This gives the view of a peer that has not
+        noticed their crash yet.
         """
         return Ring({*self.members(snapshot), *down}, *self._placement).replicas(key)
 
     def listing_counts(self, peer: int, since: int) -> Sequence[ListingCounts]:
-        """Return by snapshot, from `since` on, how many members list and suspect a peer."""
+        """Return how many members list and suspect `peer`, from snapshot `since` on.
+
+        There is one entry for each change of the counts. They are recorded only after a crash,
+        leave, join or fault has affected the peer.
+        """
         return [one for one in self._listing_counts[peer] if one.snapshot >= since]
 
     def listed_while_down(self) -> list[int]:
-        """Return the peers that are down now, and that some peer lists."""
+        """Return the peers that are currently down, but are still in some peer's member list."""
         membership = self._membership
         peers: list[int] = (np.flatnonzero(membership.listed.any(0) & ~membership.up) + 1).tolist()
         return peers
 
     def copies_over_time(self, key: str) -> list[tuple[int, Mapping[int, StoredCopy]]]:
-        """Return the snapshots from which on the copies of `key` changed, each with all copies."""
+        """Return the history of `key` as (snapshot, copies by peer) pairs, in order of time.
+
+        Each pair is valid until the next one. The first pair is for snapshot 0.
+        """
         found: list[tuple[int, Mapping[int, StoredCopy]]] = [(0, {})]
         changes = sorted([*self._stored[key], *self._emptied], key=lambda change: change[0])
         for _, snapshot, peer, copy in changes:
@@ -242,10 +270,10 @@ class StoryFacts:
     def _add_change(
         self, tick: int, what: GroupChangeKind, peer: int, with_disk: bool = False
     ) -> None:
-        """Add a change of a peer, together with others that did the same in this tick."""
+        """Record a change of `peer`, merging it with the previous change if that is the same."""
         at = len(self.changes) - 1
         while at >= 0 and self.changes[at].fault and self.changes[at].tick == tick:
-            at -= 1  # such as the end of a pause, by the crash of its peer
+            at -= 1  # Skip fault changes, such as a pause that ends because its peer crashed.
         last = self.changes[at] if at >= 0 else None
         if last and (last.tick, last.what, last.with_disk) == (tick, what, with_disk):
             self.changes[at] = last._replace(peers=tuple(sorted((*last.peers, peer))))
@@ -285,12 +313,12 @@ class StoryFacts:
     def _fault_began(self, event: FaultBegan) -> None:
         fault = event.fault
         assert isinstance(fault, LastingFault)
-        if isinstance(fault, StepCrash):  # only the crash is told
+        if isinstance(fault, StepCrash):  # The story shows only the resulting crash.
             return
         sides = partition_sides(fault, event.live)
         if sides:
             self._sides = tuple(np.array(side) - 1 for side in sides)
-            self._processed = -1  # count again at the end of this tick
+            self._processed = -1  # Force a recount at the end of this tick.
         for peer in () if sides else fault.peers:
             self._listing_counts[peer]  # observed from now on
         self.changes.append(GroupChange(event.tick, "began", fault=fault, sides=sides))
@@ -322,7 +350,7 @@ class StoryFacts:
 
     def _tick_ended(self, event: TickEnded) -> None:
         self.tick = event.tick + 1
-        if self.offered.has_versions:  # only then it is known which copies are missing
+        if self.offered.has_versions:  # Without versions, we cannot tell which copies are missing.
             self.counts = (*self._copies.counts(), self._copies.lost())
         if self.counts[2] != self._lost[-1][1]:
             self._lost.append((self.tick, self.counts[2]))
@@ -348,7 +376,7 @@ class StoryFacts:
             self._count_across_split()
 
     def _count_listings(self) -> None:
-        """Count for each observed peer how many members list and suspect it."""
+        """Record how many members list and suspect each tracked peer, if that has changed."""
         membership = self._membership
         members, *_ = membership.counts()
         peers = np.array([*self._listing_counts], np.intp) - 1
@@ -375,7 +403,10 @@ class StoryFacts:
 
 
 def partition_sides(fault: LastingFault, live: Sequence[int]) -> tuple[tuple[int, ...], ...]:
-    """Return the sides into which `fault` separates the `live` members; empty if it does not."""
+    """Return the groups into which `fault` splits the `live` members, or () if it does not.
+
+    Only a fault that cuts all messages between the groups counts as a partition.
+    """
     if not isinstance(fault, NetworkFault) or not live:
         return ()
     peers = np.array(sorted(live))
@@ -388,5 +419,5 @@ def partition_sides(fault: LastingFault, live: Sequence[int]) -> tuple[tuple[int
 
 
 def _at(changes: Sequence[tuple[int, Any]], snapshot: int) -> tuple[int, Any]:
-    """Return the last of `changes` up to a snapshot; each begins with its own."""
+    """Return the last entry at or before `snapshot` in a sorted list of (snapshot, value) pairs."""
     return changes[bisect_right(changes, snapshot, key=lambda change: change[0]) - 1]

@@ -1,4 +1,4 @@
-"""Scenes of faults and of partitions, and of suspicions that they cause."""
+"""Build the scenes of faults and partitions, and of the false suspicions that they cause."""
 
 import re
 from collections.abc import Iterator
@@ -25,19 +25,20 @@ from ringscope.teaching.story.scene import AFTERMATH_TICKS, Scene, StoryContext
 
 
 class FaultScenes:
-    """Makes the scenes of faults that begin and end."""
+    """Builds the scenes for the start and the end of a fault."""
 
     def __init__(self, story: StoryContext) -> None:
         self._story, self._run = story, story.run
         self._reactions = Reactions(story)
 
     def began(self, change: GroupChange) -> Iterator[Scene]:
-        """Yield the scenes of a fault, and of the reactions to it."""
+        """Yield the scenes that show the start of a fault and the peers' reactions to it."""
         fault, tick = change.fault, change.tick
         assert fault is not None
         if change.sides:
             yield from self._split(change)
             return
+        # Some faults' docstrings have a sentence "It stands for ...", which names a real cause.
         purpose = re.search(r" It (stands[^.;]*)", fault.__doc__ or "")
         note = ""
         if purpose and not vars(fault).get("links") and self._story.is_new(fault.name):
@@ -51,7 +52,7 @@ class FaultScenes:
         yield from self._suspicions(change)
 
     def _suspicions(self, change: GroupChange) -> Iterator[Scene]:
-        """Yield scenes in which others suspect live peers because of a fault."""
+        """Yield the scenes in which live peers are suspected or removed because of a fault."""
         assert change.fault is not None
         live = {*self._run.members(change.tick + 1)}
         found: dict[tuple[int, int], list[int]] = {}
@@ -72,7 +73,10 @@ class FaultScenes:
             yield from self.false_suspicions(change.tick, self._next_fault(change))
 
     def false_suspicions(self, since: int, until: int) -> Iterator[Scene]:
-        """Yield a scene of the time with most suspected live peers after `since`, up to `until`."""
+        """Yield a scene for the moment at which the most live peers are suspected, if any are.
+
+        Only the times after `since`, up to and including `until`, are considered.
+        """
         during = [one for one in self._run.false_suspicions if since < one[0] <= until]
         time, number = max(during, key=lambda one: one[1], default=(0, 0))
         if not number:
@@ -87,7 +91,7 @@ class FaultScenes:
         yield Scene(time - 4, time, title, note, 2, "", (("view", "members"),))
 
     def _suspected_by_some(self, change: GroupChange) -> Iterator[Scene]:
-        """Yield a scene of the time when most others suspect a live peer of the fault."""
+        """Yield a scene for the moment at which an affected live peer is suspected the most."""
         assert change.fault is not None
         found = [
             (counts.suspected, -counts.snapshot, peer, counts.others)
@@ -106,7 +110,7 @@ class FaultScenes:
             yield Scene(-time - 3, -time, title, note, 2, "", (("peer", peer),))
 
     def _next_fault(self, change: GroupChange) -> int:
-        """Return the time when the next fault begins or ends, else the end of the run."""
+        """Return the next tick in which any fault begins or ends, or else the end of the run."""
         others = (c.tick for c in self._run.changes if c.tick > change.tick and c.fault)
         return min(others, default=self._run.tick)
 
@@ -131,7 +135,7 @@ class FaultScenes:
         size = sum(map(len, sides))
         pairs = sum(len(side) * (size - len(side)) for side in sides)
         suspected = next((a.snapshot for a in across if a.listed == a.suspected == pairs), None)
-        # A peer that has come up since is unknown to the other side, not suspected.
+        # A peer that started after the split is unknown to the other side, so it is not suspected.
         if suspected and {*self._run.members(suspected)} <= {p for side in sides for p in side}:
             title = "Each part suspects all others."
             if two:
@@ -159,14 +163,14 @@ class FaultScenes:
             yield scene
 
     def ended(self, change: GroupChange) -> Iterator[Scene]:
-        """Yield the scenes of the end of a fault."""
+        """Yield the scenes that show the end of a fault, unless a similar fault is still active."""
         fault, tick = change.fault, change.tick
         assert fault is not None
         others = active_faults(self._run, tick)
         if isinstance(fault, Split) and any(isinstance(other, Split) for other in others):
-            return  # the next partition has replaced it
+            return  # Another partition has replaced this one.
         if not fault.peers and any(type(other) is type(fault) for other in others):
-            return  # another fault has the same kind of effect on all messages
+            return  # Another fault of the same kind is still active.
         complete = next(
             (time for time, is_so in self._run.complete_since if is_so and time > tick), None
         )
@@ -195,7 +199,7 @@ class FaultScenes:
             note = f"But {key} has {number_word(len(values))} values: {', and '.join(on)}."
         elif time != complete:
             note = ""
-        # The scenes of operations that started before, and have ended by now, come first.
+        # Start after the scenes of operations that began during the partition and have ended.
         ends = [(o.ended or 0) + 1 for o in story.operations if o.started < tick]
         since = max([tick, *(end for end in ends if end < time)])
         title = "The network is whole again."
@@ -204,12 +208,12 @@ class FaultScenes:
             yield from self._winner(time, settled)
 
     def _winner(self, before: int, time: int) -> Iterator[Scene]:
-        """Yield the scene in which one value has replaced the others of the time `before`."""
+        """Yield a scene in which one value has replaced the conflicting values of time `before`."""
         story = self._story
         winner = max(story.stored(time).values(), key=lambda copy: copy.version)
         if winner.value is None:
-            return  # the key is being deleted
-        if not self._run.offered.has_versions:  # a user's node need not choose the newest version
+            return  # The key is being deleted.
+        if not self._run.offered.has_versions:  # A user's node may not pick the newest version.
             [value] = {*story.values(time).values()}
             title = f"All copies of {quote_names(story.key)} are {quote_names(value)} now."
             yield Scene(time - 2, time, title, "", 3, "", story.highlights())
@@ -231,7 +235,7 @@ class FaultScenes:
         yield Scene(time - 2, time, title, note, 3, "", story.highlights())
 
     def _writer(self, copy: StoredCopy) -> OperationView:
-        """Return the operation that wrote the value of `copy`; a repair may have renewed it."""
+        """Return the operation that wrote the value of `copy`, ignoring later repairs."""
         versions = [
             one.version
             for _, copies in self._story.key_history
@@ -241,7 +245,7 @@ class FaultScenes:
         return self._run.operation(max(versions, default=copy.version)[1])
 
     def _explain_version(self, winner: StoredCopy, loser: OperationView) -> str:
-        """Return why `winner` has a higher version than the later write `loser`."""
+        """Return a sentence on why `winner` has a higher version than the later write `loser`."""
         if is_repair_version(winner.version):
             return "A repair has given it a new version since."
         source = self._run.operation(winner.version[1])
@@ -259,7 +263,7 @@ class FaultScenes:
         return "Its version is higher, because it had to exceed that of another write."
 
     def _settled_since(self, tick: int) -> int | None:
-        """Return from when on all copies of the key have the same value, None if never."""
+        """Return the first time after `tick` at which a change makes all copies equal, or None."""
         later = [time for time, _ in self._story.key_history if time > tick]
         return next((t for t in later if len({*self._story.values(t).values()}) == 1), None)
 

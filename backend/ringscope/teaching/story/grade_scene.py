@@ -1,4 +1,4 @@
-"""The grade with which the story of a run ends, if the course's rules cover the run."""
+"""Add the grade to the last scene of a story, if the run is one of the course's tests."""
 
 from collections.abc import Sequence
 
@@ -11,13 +11,13 @@ from ringscope.teaching.story.scene import Scene
 
 
 def log_to_grade(scenario: Scenario) -> DebugLog | None:
-    """Return an empty log for the events of a run; None if the run is not graded."""
+    """Return an empty `DebugLog` to collect the run's events, or None if the run is not graded."""
     is_graded = course_test(scenario) is not None and scenario.peers <= GRADED_PEERS
     return DebugLog(store=scenario.crud_test is not None) if is_graded else None
 
 
 def checks_of(scenario: Scenario, log: DebugLog | None, time: int) -> list[Check]:
-    """Return the checks of a run after `time` ticks; none without a `log`."""
+    """Grade `log` after `time` ticks, and return all checks. The list is empty if `log` is None."""
     if log is None:
         return []
     sections = grade_run(scenario, log.lines, time if time < scenario.ticks else None)
@@ -25,7 +25,10 @@ def checks_of(scenario: Scenario, log: DebugLog | None, time: int) -> list[Check
 
 
 def with_grade(scenes: Sequence[Scene], checks: Sequence[Check], subject: str) -> list[Scene]:
-    """Return the scenes; with `checks`, the last one begins with the points of `subject`."""
+    """Return the scenes with the grade added to the last scene, unless there are no `checks`.
+
+    `subject` is the caption's word for what was graded: "run" or "log".
+    """
     if not checks:
         return [*scenes]
     *before, last = scenes

@@ -1,4 +1,4 @@
-"""Scenes of the whole group: the first and last one, and all changes of peers and faults."""
+"""Build the scenes about the whole group: the opening, the closing, and all changes and faults."""
 
 from collections.abc import Iterator
 
@@ -14,9 +14,10 @@ from ringscope.teaching.story.wait_scenes import last_wait, wait_scenes
 
 
 def opening_scene(run: StoryFacts) -> Scene | None:
-    """Return the first scene, None while there is none.
+    """Return the story's opening scene, or None if the run has not reached it yet.
 
-    It comes when all peers list each other, or before that when something else happens.
+    The opening is the moment at which all peers list each other (or have started, if they keep no
+    lists). It comes earlier if a fault, an operation or a violation happens first.
     """
     time = run.tick
     members = len(run.members(time))
@@ -36,13 +37,13 @@ def opening_scene(run: StoryFacts) -> Scene | None:
         "A peer is a computer. Each has a list of the peers that are alive, and together they "
         "store data. Time passes in ticks."
     )
-    if run.offered.may_crash:  # of users' code only the name is known
+    if run.offered.may_crash:  # This is a user's code, and we know only its name.
         note = f"A peer is a computer, and each runs `{run.offered.name}`. Time passes in ticks."
     return Scene(time, time, title, note, 3, "The group")
 
 
 def group_scenes(story: StoryContext) -> Iterator[Scene]:
-    """Yield the scenes of all changes of peers and of all faults."""
+    """Yield the scenes of crashes, leaves, joins and faults, and of the store's waits for peers."""
     run, peers, faults = story.run, PeerScenes(story), FaultScenes(story)
     first_change = min((change.tick for change in run.changes), default=run.tick)
     yield from faults.false_suspicions(run.complete or first_change, first_change)
@@ -60,7 +61,7 @@ def group_scenes(story: StoryContext) -> Iterator[Scene]:
 
 
 def _not_checked(story: StoryContext) -> Iterator[str]:
-    """Yield what a run has not put to the test, although its story may look as if it had."""
+    """Yield sentences about what the run did not exercise, so that the story does not mislead."""
     monitor, names = story.run.properties, {"invariant", "eventually"}
     if story.run.offered.may_crash and any(not one.writes for one in story.operations):
         names.add("consistency")
@@ -72,7 +73,7 @@ def _not_checked(story: StoryContext) -> Iterator[str]:
 
 
 def closing_scene(story: StoryContext) -> Scene:
-    """Return the last scene: the state of group and keys, and the outcomes."""
+    """Return the last scene, which sums up the final state of the group, keys and requests."""
     run = story.run
     time = run.tick
     members = len(run.members(time))
@@ -114,7 +115,7 @@ def closing_scene(story: StoryContext) -> Scene:
     ):
         notes.append(f"The log does not show how {count(open_, 'request')} ended.")
     notes += _not_checked(story)
-    # A peer that leaves has a list of its own until the end.
+    # A peer that leaves keeps its own member list until the end, so this test is unreliable then.
     has_left = any(change.what == "left" for change in run.changes)
     if run.complete_since[-1][0] <= complete < run.false_suspicions[-1][0] and not has_left:
         notes.append("No live peer was ever removed from a list.")

@@ -1,4 +1,4 @@
-"""Scenes of users' nodes: changes of their states, exceptions, and violated invariants."""
+"""Build the scenes of users' nodes: state changes, exceptions and violated invariants."""
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
@@ -9,14 +9,17 @@ from ringscope.teaching.story.facts import GroupChange, StoryFacts
 from ringscope.teaching.story.said_scenes import said_scenes
 from ringscope.teaching.story.scene import Scene, StoryContext, highlight_peers
 
-#: Changes of states that a story tells in any case, and at most.
+#: The number of state change scenes that are always kept, and the maximum number.
 _MAIN_CHANGES, _MAX_CHANGES = 6, 12
-#: Equal changes within this number of ticks are one scene.
+#: Changes to the same value within this many ticks are combined into one scene.
 _TOGETHER_TICKS = 8
 
 
 def node_scenes(story: StoryContext) -> Iterator[Scene]:
-    """Yield the scenes of what nodes say, or else of their states, and of violated invariants."""
+    """Yield the scenes of the nodes' `say` calls, and of violated invariants.
+
+    If the nodes never call `say`, their state changes get scenes instead.
+    """
     run = story.run
     yield from said_scenes(story)
     groups: list[list[StateChange]] = []
@@ -63,7 +66,11 @@ def _changed(run: StoryFacts, group: Sequence[StateChange], weight: int) -> Scen
 def describe_states(
     run: StoryFacts, peers: Sequence[int], time: int, had: str = ""
 ) -> Iterator[str]:
-    """Yield sentences on the states of `peers`, rare values first; `had`: another verb than has."""
+    """Yield sentences such as "Peer 2 has `role = leader`." about the states of `peers` at `time`.
+
+    Only the node's first state attribute is described, and only its three rarest values. If `had`
+    is given, it replaces the verb "has" or "have".
+    """
     for name in run.nodes.states[:1]:
         by_value: dict[object, list[int]] = defaultdict(list)
         for peer in peers:
@@ -74,7 +81,7 @@ def describe_states(
 
 
 def describe_failures(run: StoryFacts) -> Iterator[str]:
-    """Yield sentences that count exceptions and violated invariants."""
+    """Yield sentences that say how many exceptions and invariant violations the nodes had."""
     stops = [one for one in run.nodes.errors.values() if one.limit]
     if errors := len(run.nodes.errors) - len(stops):
         yield f"Handlers raised {count(errors, 'exception')}."
@@ -84,7 +91,7 @@ def describe_failures(run: StoryFacts) -> Iterator[str]:
 
 
 def with_error(story: StoryContext, scene: Scene, crash: GroupChange) -> Scene:
-    """Return the `scene` of a crash; if an exception caused it, with that as its note."""
+    """Return the scene of a crash, with a new note if a handler's exception caused the crash."""
     errors = (story.run.nodes.errors.get((crash.tick, peer)) for peer in crash.peers)
     error = next(filter(None, errors), None)
     if error is None:
@@ -95,7 +102,7 @@ def with_error(story: StoryContext, scene: Scene, crash: GroupChange) -> Scene:
         f"The handler {as_code(error.handler)} of peer {error.peer} raised {as_code(error.error)} "
     )
     note += f"in {as_code(place)}{handled}."
-    if story.run.offered.is_remote or error.limit:  # these are told in a whole clause
+    if story.run.offered.is_remote or error.limit:  # These errors already have a full sentence.
         note = error.text
     return scene._replace(
         note=note, weight=3 if story.is_new(place) else scene.weight, is_wrong=True
@@ -107,5 +114,5 @@ def _pair(name: str, value: object) -> str:
 
 
 def as_code(value: object) -> str:
-    """Return a value of the author as code in a caption, which it cannot end."""
+    """Format `value` as inline code for a caption, on one line and without backticks inside."""
     return "`" + " ".join(str(value).replace("`", "'").split()) + "`"

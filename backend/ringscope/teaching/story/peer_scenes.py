@@ -1,4 +1,4 @@
-"""Scenes of peers that crash, leave, join and return."""
+"""Build the scenes of peers that crash, leave, join or return."""
 
 from collections.abc import Iterator
 
@@ -20,7 +20,7 @@ _NOBODY = "Nobody is left in the group."
 
 
 class PeerScenes:
-    """Makes the scenes of changes of peers."""
+    """Builds the scenes of peers that crash, leave, join or return."""
 
     def __init__(self, story: StoryContext) -> None:
         self._story, self._run = story, story.run
@@ -28,10 +28,13 @@ class PeerScenes:
         self._main = self._choose_main_crash()
 
     def _choose_main_crash(self) -> GroupChange | None:
-        """Return the crash whose reactions the story shows in full.
+        """Return the crash for which the story shows all reactions, or None if no peer crashes.
 
-        It is the last one before the first operation without an answer that took a copy of the key,
-        else the first that took a copy, else the first.
+        In order of preference, this is:
+
+        1. The last crash of a holder of the story's key before an operation on it gets no answer.
+        2. The first crash of a holder of that key.
+        3. The first crash.
         """
         story = self._story
         crashes = [change for change in self._run.changes if change.what == "crashed"]
@@ -44,7 +47,7 @@ class PeerScenes:
         return next(iter([*of_holders, *crashes]), None)
 
     def crashed(self, change: GroupChange) -> Iterator[Scene]:
-        """Yield the scenes of a crash, and of the reactions to it."""
+        """Yield the scene of a crash, and scenes of the other peers' reactions to it."""
         story, peers, tick = self._story, change.peers, change.tick
         key = quote_names(story.key)
         before, after = story.values(tick), story.values(tick + 1)
@@ -79,7 +82,8 @@ class PeerScenes:
         suspected, removed = self._reactions.times(change)
         if is_main and suspected:
             yield self._reactions.suspected(change, suspected)
-        if is_main and removed and removed > tick + 1:  # else no peer had listed it yet
+        # A removal at once means that no peer had listed the crashed peer yet.
+        if is_main and removed and removed > tick + 1:
             yield self._reactions.removed(change, removed)
         yield from self._relisted(change)
         if removed and (is_main or lost):
@@ -91,7 +95,7 @@ class PeerScenes:
                 yield scene._replace(note=note, weight=2 if is_main else weight)
 
     def _relisted(self, change: GroupChange) -> Iterator[Scene]:
-        """Yield the scene in which a crashed peer first returns to a list, if one does."""
+        """Yield a scene if a crashed peer is added to a member list again, once per story."""
         ticks = range(change.tick, self._reactions.end_of(change))
         found = [o for o in self._run.relistings if o.member in change.peers and o.tick in ticks]
         if not found or not self._story.is_new("relisted"):
@@ -106,7 +110,7 @@ class PeerScenes:
         yield Scene(removed, tick + 1, title, note, 3, "", shown, part_of=chapter, is_wrong=True)
 
     def left(self, change: GroupChange) -> Iterator[Scene]:
-        """Yield the scenes of a peer that leaves."""
+        """Yield the scenes of peers that leave, and of any copies that are made as a result."""
         _, removed = self._reactions.times(change)
         peers, tick = change.peers, change.tick
         leave = verb(len(peers), "begins to leave", "begin to leave")
@@ -124,7 +128,7 @@ class PeerScenes:
         yield from self._reactions.copied(tick, (removed or tick) + AFTERMATH_TICKS)
 
     def joined(self, change: GroupChange) -> Iterator[Scene]:
-        """Yield the scenes of a peer that joins or returns."""
+        """Yield the scenes of peers that join or restart, and of any copies made as a result."""
         story, peers, tick = self._story, change.peers, change.tick
         does = verb(len(peers), "is new and joins", "are new and join")
         if change.what == "returned":
@@ -146,7 +150,7 @@ class PeerScenes:
             copies = capitalize(count(len(restored), "copy", "copies"))
             are = verb(len(restored), "is", "are")
             note = f"{copies} of {quote_names(story.key)} {are} back. {note}".strip()
-        # What a user's node restores from its disk in this tick was not copied from another peer.
+        # A copy that a user's node restores from disk in this tick did not come from another peer.
         since = tick + 1 if restored and not self._run.offered.has_versions else tick
         copied = [*self._reactions.copied(since, min(next_change, tick + AFTERMATH_TICKS))]
         weight = 2 if story.is_new(change.what) or copied or restored else 0
@@ -161,7 +165,7 @@ class PeerScenes:
         return not self._run.members(change.tick + 1)
 
     def _known_since(self, change: GroupChange) -> int | None:
-        """Return from when on all others list the new peers, None if that never happens."""
+        """Return the first time at which all other members list the new peers, or None."""
         times = {
             counts.snapshot
             for peer in change.peers
@@ -173,7 +177,7 @@ class PeerScenes:
         return None
 
     def _was_always_listed(self, peer: int, time: int) -> bool:
-        """Return whether all others listed a peer from its last crash before `time` on."""
+        """Return whether all other members kept listing `peer` from its last crash until `time`."""
         crashes = [
             one.tick
             for one in self._run.changes
@@ -185,7 +189,8 @@ class PeerScenes:
             for counts in self._run.listing_counts(peer, since + 1)
             if counts.snapshot <= time
         ]
-        # A peer that was down meanwhile has removed nobody, but it has not listed it either.
+        # At least one member must have stayed up. A member that was down has removed nobody, but
+        # has not listed the peer either.
         stops = (one for one in self._run.changes if one.what in ("crashed", "left"))
         stopped = {other for one in stops if since <= one.tick <= time for other in one.peers}
         stayed = {*self._run.members(since)} - stopped

@@ -1,4 +1,4 @@
-"""Scenes of reactions to a crash or fault: peers suspect and remove others, and copy keys."""
+"""Build the scenes in which peers react to a crash or fault: they suspect, remove and copy."""
 
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
@@ -18,12 +18,12 @@ from ringscope.phrasing import (
 from ringscope.teaching.story.facts import GroupChange, ListingCounts
 from ringscope.teaching.story.scene import AFTERMATH_TICKS, Scene, StoryContext, highlight_peers
 
-#: The most peers that the title of a chapter names.
+#: The maximum number of peers that a chapter title lists.
 _MAX_IN_TITLE = 3
 
 
 class Reactions:
-    """Makes scenes of the reactions to changes of peers and to faults."""
+    """Builds the scenes in which peers suspect or remove another peer, or copy a key."""
 
     def __init__(self, story: StoryContext) -> None:
         self._story, self._run = story, story.run
@@ -31,11 +31,12 @@ class Reactions:
     # --- when ------------------------------------------------------------------------------------
 
     def times(self, change: GroupChange) -> tuple[int | None, int | None]:
-        """Return from when on all other peers suspected those of `change`, and none listed them.
+        """Return when the peers of `change` were suspected by all others, and when removed by all.
 
-        With many peers, the first ones may have removed some crashed peers before the last ones
-        suspect them.  Then the first time is that when most of them were suspected.  None: never,
-        or no other peer is left by then.
+        Either time is None if that never happens, or if no other peer is left by then.
+
+        In a large group, some peers may remove a crashed peer before the last ones suspect it. The
+        first time is then the moment at which the largest share (more than half) suspected it.
         """
         suspected = removed = mostly = None
         greatest = 0.5
@@ -59,7 +60,7 @@ class Reactions:
         return suspected or mostly, removed
 
     def end_of(self, change: GroupChange) -> int:
-        """Return the time of the next change of these peers or this fault, else the run's end."""
+        """Return the tick of the next change to the same peers or fault, or the end of the run."""
         ends = [
             one.tick
             for one in self._run.changes
@@ -69,7 +70,7 @@ class Reactions:
         return min(ends, default=self._run.tick)
 
     def counts(self, change: GroupChange, time: int) -> list[ListingCounts]:
-        """Return for each peer of `change` how many others list and suspect it at `time`."""
+        """Return how many other members list and suspect each peer of `change` at `time`."""
         found = []
         for peer in change.peers:
             known = [
@@ -83,7 +84,7 @@ class Reactions:
     # --- scenes ----------------------------------------------------------------------------------
 
     def suspected(self, change: GroupChange, time: int) -> Scene:
-        """Return the scene in which others suspect the peers of `change`, from `time` on."""
+        """Return the scene, ending at `time`, in which the others suspect the peers of `change`."""
         counts = self.counts(change, time)
         others = counts[0].others
         all_ = {1: "the only other one suspects", 2: "both others suspect"}
@@ -112,14 +113,17 @@ class Reactions:
         return Scene(first - 1, time, title, note, 3, "", shown, part_of=chapter_title(change))
 
     def explain_suspicion(self) -> str:
-        """Return a sentence on `T_FAIL`, "" if the story has it already."""
+        """Return a sentence, with a leading space, that explains the suspicion timeout `T_FAIL`.
+
+        Returns "" if the story has already explained the timeout, or if it is unknown.
+        """
         t_fail = self._story.t_fail
         if not t_fail or not self._story.is_new("t_fail"):
             return ""
         return f" A peer that is silent for more than {count(t_fail, 'tick')} is suspected."
 
     def removed(self, change: GroupChange, time: int) -> Scene:
-        """Return the scene in which the last peer removes those of `change`."""
+        """Return the scene, ending at `time`, in which the peers of `change` are fully removed."""
         peers, key = name_peers_again(change.peers), self._story.key
         replicas = self._run.replica_set(key, time)
         note, shown = f"The group continues without {pronoun(change.peers)}", change.peers
@@ -141,7 +145,10 @@ class Reactions:
         return Scene(time - 3, time, title, note, 3, "", highlights, part_of=chapter_title(change))
 
     def copied(self, since: int, until: int) -> Iterator[Scene]:
-        """Yield a scene if stabilisation has made copies of the key between these times."""
+        """Yield a scene if stabilisation copied the story's key after `since`, up to `until`.
+
+        Each copy is reported only once per story.
+        """
         changes = [
             (time, before, copies)
             for (_, before), (time, copies) in pairwise(self._story.key_history)
@@ -183,7 +190,7 @@ class Reactions:
 
 
 def ticks_after(since: int, time: int) -> str:
-    """Return the time between the two, for the beginning of a sentence: `Three ticks`."""
+    """Return the duration from `since` to `time` as a capitalised phrase, such as `Three ticks`."""
     return capitalize(count(time - since, "tick"))
 
 
@@ -195,7 +202,7 @@ def chapter_title(change: GroupChange) -> str:
 
 
 def short_list(peers: Sequence[int]) -> str:
-    """Return a few numbers of peers for a title, or only how many there are."""
+    """Return the peers for a title, as in "2 and 5", or only their count if there are many."""
     return join_words(peers) if len(peers) <= _MAX_IN_TITLE else count(len(peers), "peer")
 
 

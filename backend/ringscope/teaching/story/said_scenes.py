@@ -1,4 +1,7 @@
-"""Scenes whose captions are the sentences that users' nodes say."""
+"""Build scenes from the sentences that users' nodes report with `Node.say`.
+
+Sentences that differ only in their numbers have the same *form*, and count as repetitions.
+"""
 
 import re
 from bisect import bisect_right
@@ -10,20 +13,25 @@ from ringscope.history.node_output import quote
 from ringscope.teaching.story.client_scenes import describe_request
 from ringscope.teaching.story.scene import Scene, StoryContext, highlight_peers
 
-#: Scenes of sentences that a story has at most.
+#: The maximum number of these scenes in a story.
 _MAX_SCENES = 12
-#: Sentences of one form within this number of ticks are one scene.
+#: Sentences of the same form within this many ticks are combined into one scene.
 _TOGETHER_TICKS = 3
-#: Ticks that a scene plays before its sentence.
+#: How many ticks a scene shows before its sentence.
 _LEAD_IN = 2
-#: Other sentences that the note of a scene quotes.
+#: The maximum number of further sentences that a scene's note quotes.
 _MAX_QUOTED = 2
 
 
 def said_scenes(story: StoryContext) -> Iterator[Scene]:
-    """Yield a scene for the first sentence of each form, and for its first after each fault."""
+    """Yield scenes for the sentences that the nodes reported with `Node.say`.
+
+    Sentences that differ only in their numbers count as the same. Each gets a scene when it first
+    occurs. If the limit on scenes allows, it gets another after each change of peers or faults.
+    """
     changes = [change.tick for change in story.run.changes]
-    groups: dict[tuple[str, int], list[NodeSaid]] = {}  # by form and number of changes before it
+    # The key is the sentence's form and the number of group changes before it.
+    groups: dict[tuple[str, int], list[NodeSaid]] = {}
     for one in story.run.nodes.said:
         group = groups.setdefault((_form(one), bisect_right(changes, one.tick)), [])
         if not group or one.tick - group[0].tick < _TOGETHER_TICKS:
@@ -34,7 +42,8 @@ def said_scenes(story: StoryContext) -> Iterator[Scene]:
     for group in (group for key, group in groups.items() if key in chosen):
         tick = group[0].tick
         waiting = [o for o in story.operations if o.started <= tick < (o.ended or story.run.tick)]
-        # The scene of an operation comes at its end, after what the peers say about it.
+        # An operation's own scene comes only when it ends, after the peers' sentences about it. So
+        # we introduce the request here.
         news = [one for one in waiting if one.transaction not in told][-1:]
         told.update(one.transaction for one in waiting)
         yield _scene(group, [f"A client {describe_request(one)}." for one in news])
@@ -56,5 +65,5 @@ def _scene(group: Sequence[NodeSaid], notes: Sequence[str]) -> Scene:
 
 
 def _plain(text: str) -> str:
-    """Return `text` without the signs that mean code and emphasis in a caption."""
+    """Replace the characters that a caption would read as markup for code or emphasis."""
     return text.replace("`", "'").replace("*", "\N{ASTERISK OPERATOR}")

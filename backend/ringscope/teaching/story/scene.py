@@ -1,7 +1,6 @@
-"""Scenes of a story, and what all of them share: the run, the key that they follow, and the topics.
+"""Define a story's `Scene`, and the `StoryContext` that all scene builders share.
 
-Times are numbers of ticks that are over, as in snapshots: what happens in tick t is visible from
-time t + 1 on.
+A *time* is a number of completed ticks. So an event in tick t is visible from time t + 1 on.
 """
 
 from bisect import bisect_right
@@ -14,29 +13,34 @@ from ringscope.history.operations import OperationView
 from ringscope.phrasing import NAMED
 from ringscope.teaching.story.facts import GroupChange, StoredCopy, StoryFacts
 
-#: More operations than these that start in one tick are a crowd, of which one is followed.
+#: If more than this many operations start in one tick, they form a *crowd*. The story follows only
+#: one key in a crowd.
 _CROWD = 8
-#: Copies that are made within this number of ticks after a change are its consequence.
+#: Copies that are made within this many ticks after a change count as its consequence.
 AFTERMATH_TICKS = 20
 
-#: What the page highlights, such as `("peer", 3)`.
+#: The things that the page highlights in a scene, such as `("peer", 3)`.
 Highlights = tuple[tuple[str, object], ...]
 
 
 class Scene(NamedTuple):
-    """A turning point of a run, which is played from time `since` to `tick`.
+    """One captioned part of a story, which shows the run from time `since` to time `tick`.
 
-    title, note: the caption.
-    weight: 3 for the main events, 2 for what concerns the story's key, 1 for all else, 0 for scenes
-    that are left out.
-    chapter: title of the chapter that begins with it; part_of: of the one to which it belongs.
-    operations: those that it is about; reveals_outcome: whether the caption has that of the first.
-    change: what happened to peers; a later scene mentions it if this one is left out.
-    is_wrong: whether it shows a wrong answer or a mistake.
-    violates: the name of the property whose violation it shows.
-    suggest, values: see `LessonStep`.
-    is_said: whether its title is a sentence of a node.
-    states: the new values of its peers that it shows, such as `role = leader`.
+    Attributes:
+        title: The headline of the caption.
+        note: The rest of the caption.
+        weight: The importance, from `OMITTED` to `MAJOR`. A long story drops light scenes first.
+        chapter: The title of the chapter that begins with this scene, or "".
+        operations: The client operations that the scene is about.
+        reveals_outcome: Whether the caption gives the outcome of the first operation.
+        change: The change of peers that it shows. If it is dropped, a later scene mentions that.
+        part_of: The title of the chapter that the scene belongs to, or "".
+        is_wrong: Whether the scene shows a wrong answer or a mistake.
+        suggest: Action lines that the viewer can try from here.
+        values: The copies of the highlighted key, as (peer, value) pairs.
+        violates: The name of the property whose violation the scene shows, or "".
+        is_said: Whether the title is a sentence that a node reported with `Node.say`.
+        states: The new attribute values that the scene shows, such as `role = leader`.
     """
 
     since: int
@@ -59,10 +63,10 @@ class Scene(NamedTuple):
 
     @property
     def order(self) -> tuple[int, int]:
-        """The sort key: its end or, if it opens a chapter, its beginning.
+        """The sort key: the scene's end time or, if it opens a chapter, its start time.
 
-        A scene that ends at a time comes before one that begins there, and what a peer says
-        before the answer that follows from it.
+        Scenes of operations always use the end time. At equal times, a node's sentence comes first,
+        then operations, then other scenes, and last the start of a chapter.
         """
         if self.is_said:
             return self.tick, -1
@@ -72,14 +76,15 @@ class Scene(NamedTuple):
 
 
 class StoryContext:
-    """What the scenes of one story share.
+    """The data that all scene builders of one story share, including the key that it follows.
 
-    run: facts of the finished run.
-    key: the one that the story follows, "" without operations.
-    key_history: times from which on the key had other copies, and these by peer.
-    crowds: by tick in which many operations started, these.
-    t_fail: ticks of silence after which a peer is suspected; 0: unknown.
-    wrong: by transaction, a sentence about what is wrong with its answer.
+    Attributes:
+        run: The facts of the finished run.
+        key: The key that the story follows, or "" if the run has no operations.
+        key_history: (time, copies by peer) for each change of that key's copies.
+        crowds: The operations of each tick in which many operations started.
+        t_fail: The ticks of silence after which a peer is suspected, or 0 if unknown.
+        wrong: Maps the transaction number of each wrong answer to a description of the mistake.
     """
 
     def __init__(self, run: StoryFacts, t_fail: int, wrong: Mapping[int, str]) -> None:
@@ -96,10 +101,11 @@ class StoryContext:
         self._topics: set[str] = set()
 
     def _choose_key(self) -> str:
-        """Return the key of the first wrong answer, else the key with most operations.
+        """Return the key of the first wrong answer, or else the key with the most operations.
 
-        Those without an answer count four times.  If there are only crowds: a key with a timeout,
-        else one with a crashed replica, else one that was changed.
+        An unanswered operation counts four times, and operations in crowds do not count. If all are
+        in crowds, prefer a key with a timeout, then a key with a replica that crashed or otherwise
+        changed, then a key that was updated or deleted.
         """
         if self.wrong:
             return next(one.key for one in self.operations if one.transaction in self.wrong)
@@ -120,35 +126,38 @@ class StoryContext:
         return candidates[0].key if candidates else ""
 
     def is_followed(self, operation: OperationView) -> bool:
-        """Return whether an operation can have a scene; in a crowd only writes of the key do."""
+        """Return whether the operation may get its own scene.
+
+        If many operations start in the same tick, only writes of the story's key may.
+        """
         return operation.started not in self.crowds or (
             operation.key == self.key and operation.writes
         )
 
     def stored(self, time: int) -> Mapping[int, StoredCopy]:
-        """Return the copies of the key by peer, tombstones included."""
+        """Return each peer's copy of the story's key at `time`, including tombstones."""
         index = bisect_right(self.key_history, time, key=lambda change: change[0]) - 1
         return self.key_history[index][1]
 
     def values(self, time: int) -> dict[int, str]:
-        """Return the value of the key by peer that holds a copy."""
+        """Return each peer's value of the story's key at `time`, leaving out tombstones."""
         copies = self.stored(time).items()
         return {peer: copy.value for peer, copy in copies if copy.value is not None}
 
     def highlights(self, peers: Sequence[int] = ()) -> Highlights:
-        """Return the highlights of the key, if there is one, and of the first peers."""
+        """Return highlights for the story's key, if it has one, and for the first few `peers`."""
         key = [("key", self.key)] if self.key else []
         return (*key, *highlight_peers(peers))
 
     def is_new(self, topic: str) -> bool:
-        """Return whether the story comes to `topic` for the first time."""
+        """Return whether this is the story's first mention of `topic`, and mark it as mentioned."""
         is_new = topic not in self._topics
         self._topics.add(topic)
         return is_new
 
 
 def highlight_peers(peers: Sequence[int]) -> Highlights:
-    """Return the highlights of the first `NAMED` peers."""
+    """Return highlights for `peers`, limited to the first `NAMED` of them."""
     return tuple(("peer", peer) for peer in peers[:NAMED])
 
 

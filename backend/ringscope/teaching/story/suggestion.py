@@ -1,4 +1,4 @@
-"""The turning point of a story, and what a viewer could try there."""
+"""Choose the turning point of a story, and suggest actions that a viewer could try there."""
 
 from collections.abc import Sequence
 
@@ -7,8 +7,12 @@ from ringscope.teaching.story.scene import Scene, StoryContext
 
 
 def with_suggestion(story: StoryContext, scenes: Sequence[Scene]) -> list[Scene]:
-    """Return the scenes; the turning point suggests actions that give the run another course."""
-    if any(scene.suggest for scene in scenes):  # the cure of a wait
+    """Return the scenes, with suggested actions added to the scene that is the turning point.
+
+    A viewer can try these actions to change the course of the run. Nothing is added if a scene
+    already has a suggestion.
+    """
+    if any(scene.suggest for scene in scenes):  # A waiting store's scene already suggests a fix.
         return [*scenes]
     turning = _turning_point(story, scenes)
     actions = _actions(story, turning.tick)
@@ -16,9 +20,10 @@ def with_suggestion(story: StoryContext, scenes: Sequence[Scene]) -> list[Scene]
 
 
 def _turning_point(story: StoryContext, scenes: Sequence[Scene]) -> Scene:
-    """Return the scene of the last fault before a client suffers, else of the first fault.
+    """Return the scene of the last fault before the first wrong or missing answer or mistake.
 
-    Without faults it is the scene of the first operation, else the first one.
+    If there is no such fault, use the first fault. In a run without faults, use the scene of the
+    first operation, or else the first scene.
     """
     faults = [one.tick for one in story.run.changes if one.what in ("crashed", "left", "began")]
     if not faults:
@@ -33,12 +38,15 @@ def _client_suffers(scene: Scene) -> bool:
 
 
 def _actions(story: StoryContext, time: int) -> tuple[str, ...]:
-    """Return lines that end the active faults, or else crash and restart a peer that matters."""
+    """Return action lines that heal the active faults or, if there are none, restart a peer.
+
+    The peer is crashed first. A peer that holds the story's key is preferred.
+    """
     run = story.run
     if active_faults(run, time):
         return ("HEAL",)
     holders = story.values(time)
-    # The scenario's own lines should find their peers as they expect them.
+    # Avoid peers that the scenario changes later, so that its own actions still work.
     needed = {peer for change in run.changes if change.tick >= time for peer in change.peers}
     peers = sorted(run.members(time), key=lambda peer: (peer in holders, peer not in needed))
     return (f"FAIL {peers[-1]}", f"RESTART {peers[-1]} KEEP") if peers else ()

@@ -1,4 +1,4 @@
-"""Scenes in which the store waits for peers, or is told to go on without them."""
+"""Build the scenes in which the store waits for missing peers, or is told to go on without them."""
 
 from collections.abc import Iterator
 from itertools import groupby
@@ -8,12 +8,15 @@ from ringscope.phrasing import name_peers, verb
 from ringscope.teaching.story.facts import StoryFacts
 from ringscope.teaching.story.scene import Scene, StoryContext, highlight_peers
 
-#: A wait gets a scene if it lasts at least so many ticks, or to the end.
+#: A wait gets a scene if it lasts at least this many ticks, or until the end of the run.
 _LASTING_TICKS = 20
 
 
 def wait_scenes(story: StoryContext) -> Iterator[Scene]:
-    """Yield a scene for each lasting wait, and for each tick in which peers are forgotten."""
+    """Yield a scene for each long wait of the store for missing peers, and for `FORGET` actions.
+
+    The `FORGET` actions of one tick share a scene.
+    """
     run = story.run
     changes = _progress(run)
     for change, after in zip(changes, [*changes[1:], None], strict=False):
@@ -28,7 +31,10 @@ def wait_scenes(story: StoryContext) -> Iterator[Scene]:
 
 
 def last_wait(run: StoryFacts) -> str:
-    """Return for whom the store waits at the end of the run, and the cure; empty if it does not."""
+    """Describe which peers the store still waits for at the end of the run, and how to fix that.
+
+    Returns "" if the store is not waiting.
+    """
     return "".join(f"{one.brief} {one.advice}" for one in _progress(run)[-1:] if one.cures)
 
 

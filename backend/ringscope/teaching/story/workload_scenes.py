@@ -1,4 +1,4 @@
-"""Scenes of the operations of a workload, told in the words of their lines."""
+"""Build the scenes of a workload's operations. Captions quote each request as it is written."""
 
 from collections.abc import Iterable, Iterator
 
@@ -9,12 +9,12 @@ from ringscope.teaching.story.client_scenes import ClientScenes, describe_reques
 from ringscope.teaching.story.scene import Scene
 from ringscope.workloads.answers import shown_answer
 
-#: A story tells this many requests without an answer; its end counts all.
+#: At most this many unanswered requests get a scene. The closing scene counts all of them.
 _MAX_UNANSWERED = 4
 
 
 class WorkloadScenes(ClientScenes):
-    """Makes a scene of each operation; those that bring nothing new are left out first."""
+    """Builds a scene for each operation of a workload, with less weight for repeated results."""
 
     def scenes(self) -> Iterator[Scene]:
         """Yield the scenes in the order of the operations."""
@@ -35,7 +35,7 @@ class WorkloadScenes(ClientScenes):
 def describe_mistakes(
     answers: AnswerTracker, operations: Iterable[OperationView]
 ) -> dict[int, str]:
-    """Return by transaction the sentences about answers that the workload does not allow."""
+    """Return a description of each answer that the workload forbids, by transaction number."""
     found = {}
     for one in operations:
         if mistake := answers.objects[one.key].mistakes.get(one.transaction):

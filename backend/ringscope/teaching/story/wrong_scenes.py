@@ -1,4 +1,4 @@
-"""Scenes of wrong answers, violated properties, and the mistakes that cost a log its points."""
+"""Build the scenes of wrong answers, violated properties, and mistakes that cost a log points."""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
@@ -15,12 +15,13 @@ from ringscope.phrasing import capitalize, count, escape_undecoded, pluralize, q
 from ringscope.teaching.story.client_scenes import describe_request
 from ringscope.teaching.story.scene import Scene, StoryContext
 
-#: A story tells this many wrong answers, and all that cost points; its end counts the others.
+#: The first this many wrong answers get a scene, as do all that cost points. The closing scene
+#: counts all wrong answers.
 _MAX_TOLD = 3
 
 
 def find_wrong_answers(operations: Iterable[OperationView]) -> dict[int, str]:
-    """Return by transaction the sentences about answers that contradict others."""
+    """Return a description of each answer that contradicts other answers, by transaction number."""
     calls: dict[str, list[Call]] = defaultdict(list)
     for one in operations:
         request = one.transaction, one.coordinator, one.kind, one.value
@@ -41,8 +42,13 @@ def _describe_answer(call: Call) -> str:
 
 
 def find_mistakes(operations: Sequence[OperationView]) -> dict[int, str]:
-    """Return `find_wrong_answers` for a log, and the answers that do not follow from the quorum."""
-    # In a log a timeout looks like a failure, and the course lets a create overwrite a key.
+    """Return a description of each wrong answer in a log, by transaction number.
+
+    An answer is wrong if it contradicts other answers, or if it does not match the number of
+    replicas that said yes.
+    """
+    # In a log, a timeout looks like a failure, so treat failures as timeouts. Skip keys that are
+    # created more than once, because the course lets a create overwrite a key.
     created = Counter(one.key for one in operations if not OPERATIONS[one.kind].needs_key)
     found = find_wrong_answers(
         replace(one, outcome="timeout") if one.outcome == "failure" else one
@@ -50,7 +56,8 @@ def find_mistakes(operations: Sequence[OperationView]) -> dict[int, str]:
         if created[one.key] <= 1
     )
     for one in operations:
-        # A reply needs a tick to arrive, but a program may be quicker about its own.
+        # A reply takes a tick to arrive, so a reply in the last tick cannot have prevented a
+        # failure. It does count for a success, because a program may handle its own reply at once.
         last = (one.ended or 0) - (one.outcome == "failure")
         yes = len({answer.peer for answer in one.answers if answer.ok and answer.tick <= last})
         said = f"{count(yes, 'replica')} said yes, yet the client was told"
@@ -64,7 +71,10 @@ def find_mistakes(operations: Sequence[OperationView]) -> dict[int, str]:
 def with_wrong_scenes(
     story: StoryContext, scenes: Iterable[Scene], checks: Sequence[Check]
 ) -> Iterator[Scene]:
-    """Yield the `scenes` of clients, but other ones for wrong answers and lost `checks`."""
+    """Yield the client `scenes`, with those of wrong answers replaced by scenes that explain them.
+
+    Also yields scenes for the failed `checks` and, if no answer is wrong, for a violated property.
+    """
     for scene in scenes:
         if len(scene.operations) != 1 or scene.operations[0].transaction not in story.wrong:
             yield scene
@@ -85,10 +95,10 @@ def with_wrong_scenes(
 
 
 def _violation(story: StoryContext) -> Iterator[Scene]:
-    """Yield a scene about the first property that stays violated until the end."""
+    """Yield a scene about the first property that stays violated until the end, if there is one."""
     lasting: dict[str, PropertyChange] = {}
     for change in story.run.properties.changes if story.run.properties else ():
-        # The removal of a live peer, exceptions and invariants have scenes of their own.
+        # False removals, exceptions and invariant violations have their own scenes.
         if change.standing == "violated" and change.name not in ("accuracy", "code", "invariant"):
             lasting.setdefault(change.name, change)
         else:
@@ -107,14 +117,14 @@ def _violation(story: StoryContext) -> Iterator[Scene]:
 
 
 def _is_about(check: Check, operation: OperationView) -> bool:
-    """Return whether the evidence of a check has the line with which an operation began."""
+    """Return whether the check's evidence includes the log line that started the operation."""
     words = {operation.kind.upper(), "OPERATION", operation.key}
     lines = (line.text for line in check.evidence if line.tick == operation.started)
     return check.id.startswith(operation.kind) and any(words <= {*text.split()} for text in lines)
 
 
 def _lost_check(check: Check, end: int) -> Scene:
-    """Return the scene of a check that no wrong answer explains, before the time `end`."""
+    """Return a scene, before time `end`, for a failed check that no wrong answer explains."""
     time = max(0, min(end - 1, end if check.tick is None else check.tick + 1))
     title = f"The log fails the check “{check.title}”. {_describe_cost([check])}"
     why = check.explanation
