@@ -74,9 +74,9 @@ class _Release10State(ConditionState):
         self._durability.on_event(event)
 
     def standing(self, name: str) -> PropertyStatus | None:
-        today = super().standing(name)
-        if name != "durability" or today is None:
-            return today
+        current = super().standing(name)
+        if name != "durability" or current is None:
+            return current
         if self._durability.is_violated:
             return "violated"
         return "open" if self._is_unchecked(name) else "holds"

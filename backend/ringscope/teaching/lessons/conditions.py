@@ -159,13 +159,15 @@ def _fact(text: str) -> ConditionTest:
         test, is_negated = _fact(text[negations.end() :]), len(negations[0].split()) % 2 == 1
         return lambda state: test(state) != is_negated
     for _, pattern, build in _FACTS:
-        typed = pattern.replace(" ", r"\s++").replace(r"(\d+)", f"({_NUMBER})")
-        typed = typed.replace("peer", "(?:peer|node)")
-        if found := re.fullmatch(f"{typed}[.,;]?", text, re.IGNORECASE):
-            kinds = re.findall(r"\((?!\?)(.*?)\)", pattern)
-            return build(*map(_plain, found.groups(), kinds))
-    alike = [form for form in FORMS if form.split()[0] == text.lower().partition(" ")[0]]
-    raise LessonError(f"{text!r} is not a condition; write it like {' or '.join(alike or FORMS)}")
+        lenient = pattern.replace(" ", r"\s++").replace(r"(\d+)", f"({_NUMBER})")
+        lenient = lenient.replace("peer", "(?:peer|node)")
+        if found := re.fullmatch(f"{lenient}[.,;]?", text, re.IGNORECASE):
+            group_patterns = re.findall(r"\((?!\?)(.*?)\)", pattern)
+            return build(*map(_plain, found.groups(), group_patterns))
+    similar_forms = [form for form in FORMS if form.split()[0] == text.lower().partition(" ")[0]]
+    raise LessonError(
+        f"{text!r} is not a condition; write it like {' or '.join(similar_forms or FORMS)}"
+    )
 
 
 def _plain(text: str, pattern: str) -> str:
@@ -236,12 +238,12 @@ def _observed(peer: str, verb: str, by: str) -> ConditionTest:
 _OUTCOMES = {"succeeds": "success", "fails": "failure", "times out": "timeout", "is lost": "lost"}
 
 
-def _operation(number: str, what: str) -> ConditionTest:
+def _operation(number: str, verb: str) -> ConditionTest:
     def test(state: ConditionState) -> bool:
-        if what == "starts":
+        if verb == "starts":
             return int(number) in state.started
         ended = state.ended.get(int(number))
-        return ended is not None and (what == "ends" or ended.outcome == _OUTCOMES[what])
+        return ended is not None and (verb == "ends" or ended.outcome == _OUTCOMES[verb])
 
     return test
 
@@ -257,9 +259,9 @@ def _returns(number: str, value: str) -> ConditionTest:
     return test
 
 
-def _copies(typed: str, count: str) -> ConditionTest:
+def _copies(key_text: str, count: str) -> ConditionTest:
     def test(state: ConditionState) -> bool:
-        key = typed if typed in state.keys else read_word(typed)
+        key = key_text if key_text in state.keys else read_word(key_text)
         newest = state.copies.newest(key)
         copies = state.copies.held.get(key, {}).values()
         holders = sum(copy == newest for copy in copies) if newest and newest[1] else 0
@@ -275,8 +277,15 @@ def _property(name: str, status: str) -> ConditionTest:
 
 def _attribute(count: str, name: str, value: str) -> ConditionTest:
     def test(state: ConditionState) -> bool:
-        running = (one for peer, one in state.attributes.items() if state.membership.up[peer - 1])
-        return sum(str(one.get(name)) in (value, read_word(value)) for one in running) == int(count)
+        running = (
+            attributes
+            for peer, attributes in state.attributes.items()
+            if state.membership.up[peer - 1]
+        )
+        matches = sum(
+            str(attributes.get(name)) in (value, read_word(value)) for attributes in running
+        )
+        return matches == int(count)
 
     return test
 
@@ -286,7 +295,9 @@ def _lost() -> ConditionTest:
 
 
 #: The properties that a lesson can wait for and highlight.
-PROPERTY_NAMES = [*dict.fromkeys(one.name for one in PROPERTIES + NODE_PROPERTIES + NODE_LIVENESS)]
+PROPERTY_NAMES = [
+    *dict.fromkeys(kind.name for kind in PROPERTIES + NODE_PROPERTIES + NODE_LIVENESS)
+]
 #: For each kind of fact: an example for error messages, its pattern, and a function that builds the
 #: test from the pattern's groups.
 _FACTS: Sequence[tuple[str, str, TestFactory]] = (
@@ -394,9 +405,9 @@ def _after(text: str, condition: Condition, least: int, most: int) -> Prediction
     return Prediction(text, (condition,), comes_true)
 
 
-def _before(text: str, one: Condition, other: Condition) -> Prediction:
+def _before(text: str, earlier: Condition, later: Condition) -> Prediction:
     def comes_true(times: ConditionTimes, window: TickWindow) -> bool:
-        first, second = window.first_of(times[one.text]), window.first_of(times[other.text])
+        first, second = window.first_of(times[earlier.text]), window.first_of(times[later.text])
         return first is not None and (second is None or first < second)
 
-    return Prediction(text, (one, other), comes_true)
+    return Prediction(text, (earlier, later), comes_true)

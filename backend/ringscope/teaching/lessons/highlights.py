@@ -51,34 +51,34 @@ def find_ineffective_highlights(
 def _find_reason(
     highlight: Highlight, highlights: Sequence[Highlight], form: LessonForm, facts: StepFacts
 ) -> str | None:
-    kind, what = highlight.kind, highlight.what
-    first = {other.kind: other.what for other in reversed(highlights)}
-    if kind in ("view", "observer", "key") and what != first[kind]:
+    kind, target = highlight.kind, highlight.what
+    first_by_kind = {other.kind: other.what for other in reversed(highlights)}
+    if kind in ("view", "observer", "key") and target != first_by_kind[kind]:
         return f"a step shows only one {kind}. Move it to another step"
-    if kind == "property" and what not in facts.properties:
+    if kind == "property" and target not in facts.properties:
         return "this run does not check that property. Remove it"
-    if kind == "operation" and int(what) > facts.operations:
-        return f"the operation has not started yet. Wait for 'operation {what} starts'"
-    if kind == "key" and what not in facts.keys:
+    if kind == "operation" and int(target) > facts.operations:
+        return f"the operation has not started yet. Wait for 'operation {target} starts'"
+    if kind == "key" and target not in facts.keys:
         return "no client has used the key yet. Wait for an operation on it"
     if form == "story":
         # A story shows these two highlights as a count in the middle of the ring.
-        is_counted = (kind, what) in (("view", "members"), ("panel", "operations"))
-        if kind in ("view", "panel", "observer") and what != "ring" and not is_counted:
+        is_counted = (kind, target) in (("view", "members"), ("panel", "operations"))
+        if kind in ("view", "panel", "observer") and target != "ring" and not is_counted:
             return 'a story shows only the ring. Remove it, or the line form = "story"'
         return None
-    if kind == "view" and what not in facts.views:
+    if kind == "view" and target not in facts.views:
         return "this run has no such view. Remove it"
     if kind == "observer" and "members" not in facts.views:
         return "these peers have no member lists. Remove it"
-    if highlight == Highlight("panel", "selected") and not first.keys() & {"peer", "key"}:
+    if highlight == Highlight("panel", "selected") and not first_by_kind.keys() & {"peer", "key"}:
         return "nothing is selected. Also highlight a peer or a key"
     if kind not in ("peer", "observer", "key", "operation"):
         return None
     if kind in ("peer", "key") and Highlight("panel", "selected") in highlights:
         return None
-    view = first["view"] if first.get("view", "") in facts.views else "ring"
-    if view == "ring" and "observer" in first and "members" in facts.views:
+    view = first_by_kind["view"] if first_by_kind.get("view", "") in facts.views else "ring"
+    if view == "ring" and "observer" in first_by_kind and "members" in facts.views:
         view = "observer"
     if kind not in _MARKED_BY_VIEW[view]:
         shown = "the ring of an observer" if view == "observer" else f"the view '{view}'"

@@ -283,8 +283,8 @@ def _assignments(table: msgspec.Struct, without: str) -> Iterator[str]:
 def step_location(text: str, number: int) -> StepPlace:
     """Return the location of step `number`, counted from 1, in the text of a lesson file."""
     lines = enumerate(text.split("\n"), start=1)
-    heads = [number for number, line in lines if line.strip().startswith("[[steps]]")]
-    return StepPlace(number, heads[number - 1] if number <= len(heads) else None)
+    header_lines = [number for number, line in lines if line.strip().startswith("[[steps]]")]
+    return StepPlace(number, header_lines[number - 1] if number <= len(header_lines) else None)
 
 
 _SYNTAX = (
@@ -412,8 +412,10 @@ def _parse(name: str, text: str) -> ParsedLesson:
 def _with_keys(step: ParsedStep, keys: Container[object]) -> ParsedStep:
     """Return the step with its highlighted keys normalised to match the scenario's `keys`."""
     highlights = [
-        one if one.what in keys else Highlight(one.kind, read_word(one.what))
-        for one in step.highlights
+        highlight
+        if highlight.what in keys
+        else Highlight(highlight.kind, read_word(highlight.what))
+        for highlight in step.highlights
     ]
     return msgspec.structs.replace(step, highlights=highlights)
 

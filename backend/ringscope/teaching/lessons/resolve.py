@@ -168,12 +168,12 @@ class ConditionTracker:
 
     def _facts(self, ticks: int) -> StepFacts:
         """Return the views, properties, keys and operations that exist after `ticks` ticks."""
-        scenario, offered = self._scenario, self._scenario.capabilities
+        scenario, capabilities = self._scenario, self._scenario.capabilities
         properties = {kind.name for kind in properties_of(scenario)} | {"assumptions", "faults"}
         optional = {
             "history": "consistency" in properties,
-            "attributes": offered.shows_variables,
-            "members": offered.has_member_lists,
+            "attributes": capabilities.shows_variables,
+            "members": capabilities.has_member_lists,
         }
         views = {"ring", "messages", "counts", *(name for name in optional if optional[name])}
         started = [event for event in self._started if event.tick < ticks]
@@ -388,9 +388,9 @@ def _question(
 def _rule(store: BuggyStore, missing: str) -> Choice:
     """Return the choice for the rule that `store` lacks. It is right if that rule is `missing`."""
     if store.rule == missing:
-        return Choice(store.rule_text, True, f"{store.bug} {store.other_systems}")
+        return Choice(store.rule_text, right=True, because=f"{store.bug} {store.other_systems}")
     because = f"This store keeps that rule. Without it you would see something else: {store.bug}"
-    return Choice(store.rule_text, False, because)
+    return Choice(store.rule_text, right=False, because=because)
 
 
 def _describe_times(step: ParsedStep, times: ConditionTimes, window: TickWindow) -> str:

@@ -62,7 +62,7 @@ def check_step(step: ExerciseStep, code: NodeCode) -> StepResult:
 
     Raises `ScenarioError` if a test's scenario cannot be used with this code.
     """
-    runs = [(test, one) for test in step.tests for one in _scenarios(test, code)]
+    runs = [(test, scenario) for test in step.tests for scenario in _scenarios(test, code)]
     for test, scenario in runs:
         failure = next(_TestRun(test, scenario).failures(), None)
         if complaint := first_complaint(scenario) or complaint_after(scenario):
@@ -70,9 +70,13 @@ def check_step(step: ExerciseStep, code: NodeCode) -> StepResult:
         if failure:
             tick, reason, key, operation, brief = failure
             end = min(tick + 1, scenario.ticks)
-            return StepResult(False, reason, scenario.text, end, key, operation, brief)
+            return StepResult(
+                passed=False, reason=reason, conf=scenario.text, tick=end,
+                key=key, operation=operation, brief=brief,
+            )  # fmt: skip
     _, first = runs[0]
-    return StepResult(True, f"Checked in {pluralize(len(runs), 'run')}.", first.text, first.ticks)
+    reason = f"Checked in {pluralize(len(runs), 'run')}."
+    return StepResult(passed=True, reason=reason, conf=first.text, tick=first.ticks)
 
 
 def _scenarios(test: StepTest, code: NodeCode) -> list[Scenario]:
@@ -89,7 +93,7 @@ class _TestRun:
         self._test, self._scenario = test, scenario
         self._state = ConditionState(scenario.placement)
         self._log = DebugLog(store=scenario.crud_test is not None)
-        self._expected = {one: parse_condition(one.condition) for one in test.expect}
+        self._expected = {expected: parse_condition(expected.condition) for expected in test.expect}
         self._sent = 0
 
     def failures(self) -> Iterator[_Failure]:
@@ -114,25 +118,30 @@ class _TestRun:
                 yield from self._unexpected(event.tick)
 
     def _unexpected(self, tick: int) -> Iterator[_Failure]:
-        for one, condition in list(self._expected.items()):
-            if one.first <= tick <= one.last:
+        for expectation, condition in list(self._expected.items()):
+            if expectation.first <= tick <= expectation.last:
                 is_true = condition.test(self._state)
-                if is_true and one.once:
-                    del self._expected[one]
-                elif not is_true and (tick == one.last or not one.once):
-                    yield _Failure(tick, f"Tick {tick}: {one.otherwise}")
+                if is_true and expectation.once:
+                    del self._expected[expectation]
+                elif not is_true and (tick == expectation.last or not expectation.once):
+                    yield _Failure(tick, f"Tick {tick}: {expectation.otherwise}")
 
     def _at_end(self, last: int) -> Iterator[_Failure]:
         test, scenario = self._test, self._scenario
         if len(self._state.ended) < len(test.answers):
             yield _Failure(last, "Not every operation was taken up: is a handler missing?")
-        verdicts = {one.name: one for one in summarize_properties(self._state.properties.changes)}
+        verdicts = {
+            verdict.name: verdict
+            for verdict in summarize_properties(self._state.properties.changes)
+        }
         for name in test.properties:
-            if (one := verdicts.get(name)) is None:
+            if (verdict := verdicts.get(name)) is None:
                 yield _Failure(last, f"The node is not checked for {name}; keep the handlers and "
                                "attributes of the skeleton, and set no `properties`.")  # fmt: skip
-            elif one.standing != "holds" and not one.unchanged:
-                yield _Failure(one.violated_at or last, f"{name.capitalize()} fails. {one.text}")
+            elif verdict.standing != "holds" and not verdict.unchanged:
+                yield _Failure(
+                    verdict.violated_at or last, f"{name.capitalize()} fails. {verdict.text}"
+                )
         rate = self._sent / scenario.peers / scenario.ticks
         if test.max_messages is not None and rate > test.max_messages:
             most = f"at most {test.max_messages} are allowed"
@@ -149,9 +158,12 @@ def _wrong_answer(end: OperationEnded, expected: str) -> Iterator[_Failure]:
     allowed = expected.split("|")
     if (end.value if has_value else end.outcome) not in allowed:
         did = f"returned {end.value}" if has_value else _OUTCOMES[end.outcome][0]
-        should = (_OUTCOMES[one][1] if one in _OUTCOMES else f"return {one}" for one in allowed)
-        what = (
+        should = (
+            _OUTCOMES[answer][1] if answer in _OUTCOMES else f"return {answer}"
+            for answer in allowed
+        )
+        subject = (
             f"Operation {end.transaction}, the {end.kind} of {end.key} via peer {end.coordinator}"
         )
-        reason = f"{what}, {did}; it should {' or '.join(should)}."
+        reason = f"{subject}, {did}; it should {' or '.join(should)}."
         yield _Failure(end.tick, reason, end.key, end.transaction)

@@ -30,10 +30,10 @@ def read_toml(text: str, kind: type) -> object:
             return read_as(tomllib.loads("\n".join(lines)), kind)
         except tomllib.TOMLDecodeError as error:
             found = re.search(r"\(at line (\d+), column \d+\)$", str(error))
-            place = int(found[1]) - 1 if found else -1
-            if (line := _respelled(lines[place])) == lines[place]:
+            index = int(found[1]) - 1 if found else -1
+            if (line := _respelled(lines[index])) == lines[index]:
                 raise
-            lines[place] = line
+            lines[index] = line
     return read_as(tomllib.loads("\n".join(lines)), kind)
 
 

@@ -43,7 +43,7 @@ from ringscope.teaching.story.facts import GroupChange, StoryFacts
 from ringscope.teaching.story.grade_scene import checks_of, log_to_grade, with_grade
 from ringscope.teaching.story.group_scenes import closing_scene, group_scenes, opening_scene
 from ringscope.teaching.story.node_scenes import node_scenes
-from ringscope.teaching.story.scene import Scene, StoryContext
+from ringscope.teaching.story.scene import MINOR, NORMAL, Scene, StoryContext
 from ringscope.teaching.story.suggestion import with_suggestion
 from ringscope.teaching.story.workload_scenes import WorkloadScenes, describe_mistakes
 from ringscope.teaching.story.wrong_scenes import (
@@ -62,7 +62,7 @@ from ringscope.why.violation import ExplainedViolation
 
 #: For each weight, lowest first: scenes of that weight are dropped while the story has more than
 #: this many scenes.
-_MAX_SCENES = {1: 12, 2: 16}
+_MAX_SCENES = {MINOR: 12, NORMAL: 16}
 #: In larger runs, stories neither check properties nor explain outcomes, because both are slow.
 _MAX_EXPLAINED_PEERS = 250
 #: If at most this many operations could get a scene, all of them are traced at once.
@@ -110,14 +110,14 @@ def build_story(
         if first is None and (first := opening_scene(run)):
             yield lesson([first])
     wrong = find_wrong_answers(run.operations) if Consistency in properties_of(scenario) else {}
-    if answers is not None and any(one.name == "consistency" for one in properties_of(scenario)):
+    if answers is not None and any(kind.name == "consistency" for kind in properties_of(scenario)):
         wrong = describe_mistakes(answers, run.operations)
     story = StoryContext(run, 0 if scenario.membership == "NODE" else scenario.t_fail, wrong)
     shown = [o for o in story.operations if story.is_followed(o) or o.transaction in story.wrong]
 
     claims = false_claims(rerun, run)
 
-    def tell() -> list[Scene]:
+    def make_scenes() -> list[Scene]:
         fresh = StoryContext(run, story.t_fail, wrong)
         return with_suggestion(fresh, _scenes(fresh, first, trace, claims=claims))
 
@@ -127,10 +127,10 @@ def build_story(
     # Tracing thousands of operations is slow. So we build the scenes without traces first, and
     # trace only the operations that got a scene. The traces may give other operations a scene, so
     # we repeat this.
-    wanted = shown if len(shown) <= _ALL_TRACED else untraced(tell())
+    wanted = shown if len(shown) <= _ALL_TRACED else untraced(make_scenes())
     for attempt in range(3):
         traces |= trace_operations(rerun, (rerun.cache.operations[o.transaction] for o in wanted))
-        scenes = tell()
+        scenes = make_scenes()
         if not untraced(scenes):
             break
         wanted = shown if attempt else untraced(scenes)
@@ -197,9 +197,9 @@ def _select(found: Sequence[Scene]) -> list[Scene]:
     If the scene of a crash, leave or join is dropped, the next remaining scene mentions the change.
     """
     kept = [scene for scene in found if scene.weight]
-    for weight, most in _MAX_SCENES.items():
+    for weight, limit in _MAX_SCENES.items():
         light = [i for i, scene in enumerate(kept) if scene.weight == weight]
-        dropped = {*light[::-1][: max(0, sum(not one.is_said for one in kept) - most)]}
+        dropped = {*light[::-1][: max(0, sum(not scene.is_said for scene in kept) - limit)]}
         kept = [scene for i, scene in enumerate(kept) if i not in dropped]
     left_out = [scene.change for scene in found if scene.change and scene not in kept]
     kept = _cut_short(kept)
@@ -252,14 +252,14 @@ def _mention(changes: Iterable[GroupChange]) -> str:
         for peer in change.peers:
             done.setdefault(peer, []).append(_DONE[change.what])
     peers: dict[str, list[int]] = {}  # Keyed by what the peers have done.
-    for peer, what in done.items():
-        peers.setdefault(" and ".join(what[-2:]), []).append(peer)
-    some = [f"{name_peers(some)} {verb(len(some))} {what}" for what, some in peers.items()]
-    return f"In the meantime {join_words(some)}."
+    for peer, verbs in done.items():
+        peers.setdefault(" and ".join(verbs[-2:]), []).append(peer)
+    clauses = [f"{name_peers(group)} {verb(len(group))} {verbs}" for verbs, group in peers.items()]
+    return f"In the meantime {join_words(clauses)}."
 
 
 def _ends_badly(scene: Scene) -> bool:
-    ends = [one.outcome for one in scene.operations]
+    ends = [operation.outcome for operation in scene.operations]
     return scene.reveals_outcome and len(ends) == 1 and (ends[0] != "success" or scene.is_wrong)
 
 
@@ -281,12 +281,12 @@ def _the_reason(roots: Iterable[Incident]) -> Iterator[str]:
         elif cause.peer is not None:
             did = {"leaving": "left", "returned": "came back"}.get(cause.kind, cause.kind)
             peers.setdefault(did, []).append(cause.peer)
-    deeds: dict[str, list[str]] = {}  # Keyed by a phrase that names the peers.
-    for did, some in peers.items():
-        deeds.setdefault(name_peers(sorted({*some})), []).append(did)
-    causes = [f"{who} {join_words(did)}" for who, did in deeds.items()] + causes
+    verbs_by_peers: dict[str, list[str]] = {}  # Keyed by a phrase that names the peers.
+    for did, group in peers.items():
+        verbs_by_peers.setdefault(name_peers(sorted({*group})), []).append(did)
+    causes = [f"{who} {join_words(did)}" for who, did in verbs_by_peers.items()] + causes
     if causes:
-        has_lists = len(causes) > 1 and any(len(did) > 1 for did in deeds.values())
+        has_lists = len(causes) > 1 and any(len(did) > 1 for did in verbs_by_peers.values())
         yield f"The reason: {'; '.join(causes) if has_lists else join_words(causes)}."
 
 
@@ -305,7 +305,9 @@ def _lesson(name: str, conf: str, scenes: Sequence[Scene], trace: TraceOperation
     steps = []
     for scene, following in zip(scenes, [*scenes[1:], None], strict=True):
         highlights = [Highlight(kind, str(what)) for kind, what in scene.highlights]  # type: ignore[arg-type]
-        highlights += [Highlight("operation", str(one.transaction)) for one in scene.operations]
+        highlights += [
+            Highlight("operation", str(operation.transaction)) for operation in scene.operations
+        ]
         steps.append(
             LessonStep(
                 scene.tick,
@@ -314,7 +316,7 @@ def _lesson(name: str, conf: str, scenes: Sequence[Scene], trace: TraceOperation
                 _question(scene, following) if conf else None,
                 scene.chapter,
                 min(scene.since, scene.tick),
-                [trace(one) for one in scene.operations],
+                [trace(operation) for operation in scene.operations],
                 wrong=scene.is_wrong,
                 suggest=scene.suggest,
                 values=scene.values,
@@ -330,13 +332,17 @@ def story_to_toml(lesson: Lesson) -> str:
     for step, following in zip(lesson.steps, [*lesson.steps[1:], None], strict=True):
         question = None
         if step.question and following:
-            [operation] = [one.what for one in following.highlights if one.kind == "operation"]
+            [operation] = [
+                highlight.what
+                for highlight in following.highlights
+                if highlight.kind == "operation"
+            ]
             choices = [
                 ChoiceSource(choice.text, f"operation {operation} {end}", choice.because)
                 for choice, end in zip(step.question.choices, _ENDS.values(), strict=True)
             ]
             question = QuestionSource(step.question.ask, choices)
-        highlights = [f"{one.kind} {one.what}" for one in step.highlights]
+        highlights = [f"{highlight.kind} {highlight.what}" for highlight in step.highlights]
         span = step.tick - (step.tick if step.since is None else step.since)
         # A lesson file would read braces as placeholders, and rejects hard-coded tick numbers.
         text = re.sub(r" at tick \d+", "", step.text).translate({ord("{"): "(", ord("}"): ")"})
@@ -376,18 +382,20 @@ def _question(scene: Scene, following: Scene | None) -> QuizQuestion | None:
         return None
     if following.chapter or following.is_wrong:
         return None
-    [one] = following.operations
-    if scene.tick > (one.ended or 0) or one.outcome == "lost":
+    [operation] = following.operations
+    if scene.tick > (operation.ended or 0) or operation.outcome == "lost":
         return None
     ask = "What answer will the client get?"
-    if one not in scene.operations:
-        when = "Next" if one.started >= scene.tick else "Meanwhile"
-        ask = f"{when}, a client {describe_request(one)}. {ask}"
-    success = "That it is done" if one.writes else f"The value of {quote_names(one.key)}"
-    success = "A result" if one.request and not one.writes else success
+    if operation not in scene.operations:
+        when = "Next" if operation.started >= scene.tick else "Meanwhile"
+        ask = f"{when}, a client {describe_request(operation)}. {ask}"
+    success = (
+        "That it is done" if operation.writes else f"The value of {quote_names(operation.key)}"
+    )
+    success = "A result" if operation.request and not operation.writes else success
     answers = [success, "That it is not possible", "None in time"]
     choices = [
-        Choice(text, end == one.outcome, following.title)
+        Choice(text, end == operation.outcome, following.title)
         for text, end in zip(answers, _ENDS, strict=True)
     ]
     return QuizQuestion(ask, choices)

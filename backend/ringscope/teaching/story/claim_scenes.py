@@ -9,7 +9,7 @@ from ringscope.phrasing import join_words
 from ringscope.simulation.rerun import Rerun
 from ringscope.teaching.story.facts import StoryFacts
 from ringscope.teaching.story.node_scenes import as_code
-from ringscope.teaching.story.scene import Scene, highlight_peers
+from ringscope.teaching.story.scene import MAJOR, Scene, highlight_peers
 from ringscope.why.facts.code import ValuesHeld
 from ringscope.why.facts.fact import NAMED
 from ringscope.why.nodes.counterexample import Counterexample
@@ -26,9 +26,9 @@ def false_claims(rerun: Rerun, run: StoryFacts) -> dict[str, ExplainedViolation]
     """
     verdicts = summarize_properties(run.properties.changes if run.properties else ())
     return {
-        one.name: ExplainedViolation(rerun, one.name)
-        for one in verdicts
-        if one.name in CLAIMS and not one.kept
+        verdict.name: ExplainedViolation(rerun, verdict.name)
+        for verdict in verdicts
+        if verdict.name in CLAIMS and not verdict.kept
     }
 
 
@@ -40,44 +40,48 @@ def with_counterexamples(
     For an invariant, this also adds scenes for the last changes of those values. Ordinary scenes
     skip short-lived values, but such a value may be the cause here.
     """
-    told = [*scenes]
+    result = [*scenes]
     for name, violation in claims.items():
-        index, found = _index(told, name, violation), violation.counterexample
+        index, found = _index(result, name, violation), violation.counterexample
         if index is None or found is None:
             continue
         if values := " ".join(map(_caption, found.held())):
             shown = highlight_peers(found.peers)
-            told[index] = told[index]._replace(note=values, highlights=shown)
+            result[index] = result[index]._replace(note=values, highlights=shown)
         if name == "invariant":
             for scene in _change_scenes(found):
-                same = (i for i, one in enumerate(told) if _tells_the_same(one, scene))
+                same = (i for i, other in enumerate(result) if _tells_the_same(other, scene))
                 if (index := next(same, None)) is None:
-                    told.insert(0, scene)
+                    result.insert(0, scene)
                 else:
-                    told[index] = told[index]._replace(weight=3)
-    return told
+                    result[index] = result[index]._replace(weight=MAJOR)
+    return result
 
 
 def claim_causes(
     scenes: Sequence[Scene], claims: Mapping[str, ExplainedViolation]
 ) -> dict[int, Sequence[Incident]]:
     """Return the root causes of each violation in `claims`, keyed by the index of its scene."""
-    found = {_index(scenes, name, one): one for name, one in claims.items()}
-    return {index: one.causes.roots for index, one in found.items() if index is not None}
+    found = {_index(scenes, name, violation): violation for name, violation in claims.items()}
+    return {
+        index: violation.causes.roots for index, violation in found.items() if index is not None
+    }
 
 
 def _index(scenes: Sequence[Scene], name: str, violation: ExplainedViolation) -> int | None:
-    own = (i for i, one in enumerate(scenes) if one.violates == name)
-    return next((i for i in own if violation.tick <= scenes[i].tick <= violation.tick + 1), None)
+    indexes = (i for i, scene in enumerate(scenes) if scene.violates == name)
+    return next(
+        (i for i in indexes if violation.tick <= scenes[i].tick <= violation.tick + 1), None
+    )
 
 
 def _change_scenes(found: Counterexample) -> Iterator[Scene]:
-    changes = [one for one in found.last_changes(_CHANGES) if one.old is not None]
-    for one in reversed(changes[-_MAX_CHANGES:]):
-        news = one.news()
-        title = f"Peer {one.peer} now has {join_words(_states(news), NAMED)}."
-        highlights, states = highlight_peers([one.peer]), tuple(_states(news))
-        yield Scene(one.tick, one.tick + 1, title, "", 3, "", highlights, states=states)
+    changes = [change for change in found.last_changes(_CHANGES) if change.old is not None]
+    for change in reversed(changes[-_MAX_CHANGES:]):
+        new_values = change.news()
+        title = f"Peer {change.peer} now has {join_words(_states(new_values), NAMED)}."
+        highlights, states = highlight_peers([change.peer]), tuple(_states(new_values))
+        yield Scene(change.tick, change.tick + 1, title, "", MAJOR, "", highlights, states=states)
 
 
 def _caption(held: ValuesHeld) -> str:
@@ -86,10 +90,10 @@ def _caption(held: ValuesHeld) -> str:
 
 def _states(held: ValuesHeld) -> Iterator[str]:
     """Yield each value formatted as code. Single words lose their quotes, as in other captions."""
-    for place, value in held.values.items():
+    for location, value in held.values.items():
         word = re.fullmatch(r"'([A-Za-z]\w*)'", value)
-        yield as_code(f"{place} = {word[1] if word else value}" if value else place)
-    yield from (f"no {as_code(place)}" for place in held.missing)
+        yield as_code(f"{location} = {word[1] if word else value}" if value else location)
+    yield from (f"no {as_code(location)}" for location in held.missing)
 
 
 def _tells_the_same(scene: Scene, change: Scene) -> bool:

@@ -18,6 +18,10 @@ from ringscope.phrasing import (
 )
 from ringscope.teaching.story.scene import (
     AFTERMATH_TICKS,
+    MAJOR,
+    MINOR,
+    NORMAL,
+    OMITTED,
     Highlights,
     Scene,
     StoryContext,
@@ -43,16 +47,16 @@ def describe_request(operation: OperationView) -> str:
     return f"asks peer {operation.coordinator} {plea}"
 
 
-def _needed(one: OperationView) -> str:
-    return f"{number_word(one.quorum)} {verb(one.quorum, 'is', 'are')} needed"
+def _needed(operation: OperationView) -> str:
+    return f"{number_word(operation.quorum)} {verb(operation.quorum, 'is', 'are')} needed"
 
 
-def _filled(form: str, operation: OperationView) -> str:
+def _filled(template: str, operation: OperationView) -> str:
     """Fill in a template with the operation's key and values, giving `change coffee to white`."""
     kind = OPERATIONS[operation.kind]
     texts = dict(zip(kind.operand_names, operation.operands, strict=True))
     named = {"key": operation.key, "value": operation.value, **texts}
-    return form.format_map({name: quote_names(text) for name, text in named.items()})
+    return template.format_map({name: quote_names(text) for name, text in named.items()})
 
 
 def _verb(operation: OperationView) -> str:
@@ -71,7 +75,9 @@ class ClientScenes:
         self._story, self._run = story, story.run
         self._trace = trace
         self._failure = failure
-        self._starts = Counter((one.started, one.kind) for one in story.operations)
+        self._starts = Counter(
+            (operation.started, operation.kind) for operation in story.operations
+        )
         #: Maps the tick at which operations started to the end of their "saved anyway" scene. The
         #: summary of a crowd must not come before that scene.
         self._followed_until: dict[int, int] = {}
@@ -88,42 +94,56 @@ class ClientScenes:
         timeouts = 0
         values: dict[str, str | None] = {}  # The last known value of each key.
         unanswered: dict[str, OperationView] = {}  # Each key's last unanswered operation.
-        for i, one in enumerate(followed):
-            if one.transaction in covered:
+        for i, operation in enumerate(followed):
+            if operation.transaction in covered:
                 continue
-            last = one.started + _SIMULTANEOUS_TICKS
+            last = operation.started + _SIMULTANEOUS_TICKS
             end = bisect_right(followed, last, key=lambda other: other.started)
             simultaneous = [
                 other for other in followed[i + 1 : end]
                 if other.transaction not in covered
-                and (other.key, other.kind) == (one.key, one.kind)
+                and (other.key, other.kind) == (operation.key, operation.kind)
             ]  # fmt: skip
-            if scene := self._on_all_sides([one, *simultaneous]):
+            if scene := self._on_all_sides([operation, *simultaneous]):
                 covered.update(other.transaction for other in simultaneous)
                 yield scene
-                values.pop(one.key, None)
+                values.pop(operation.key, None)
                 continue
-            same = [o for o in simultaneous if (o.outcome, o.value) == (one.outcome, one.value)]
+            same = [
+                o
+                for o in simultaneous
+                if (o.outcome, o.value) == (operation.outcome, operation.value)
+            ]
             covered.update(other.transaction for other in same)
-            before = unanswered.get(one.key)
+            before = unanswered.get(operation.key)
             is_repeated = (
-                before is not None and before.kind == one.kind and (before.ended or 0) < one.started
+                before is not None
+                and before.kind == operation.kind
+                and (before.ended or 0) < operation.started
             )
-            if one.outcome == "success":
-                kind = OPERATIONS[one.kind]
-                scene = self._written(one) if kind.writes else self._read(one, is_repeated)
-                value = None if kind.deletes else one.value
-                is_new = one.key in unanswered or values.get(one.key) != value
-                weight = 2 if one.key == self._story.key else 0 if kind.writes else 1
-                yield scene._replace(weight=max(scene.weight, weight if is_new else 0))
-                unanswered.pop(one.key, None)
-                values[one.key] = value
-            elif one.outcome is not None:
-                timeouts += one.outcome == "timeout" and not is_repeated
-                if one.outcome != "timeout" or timeouts <= _MAX_TIMEOUTS:
-                    yield from self._unsuccessful(one, is_repeated)
-                if one.outcome != "failure":
-                    unanswered[one.key] = one
+            if operation.outcome == "success":
+                kind = OPERATIONS[operation.kind]
+                scene = (
+                    self._written(operation) if kind.writes else self._read(operation, is_repeated)
+                )
+                value = None if kind.deletes else operation.value
+                is_new = operation.key in unanswered or values.get(operation.key) != value
+                weight = (
+                    NORMAL
+                    if operation.key == self._story.key
+                    else OMITTED
+                    if kind.writes
+                    else MINOR
+                )
+                yield scene._replace(weight=max(scene.weight, weight if is_new else OMITTED))
+                unanswered.pop(operation.key, None)
+                values[operation.key] = value
+            elif operation.outcome is not None:
+                timeouts += operation.outcome == "timeout" and not is_repeated
+                if operation.outcome != "timeout" or timeouts <= _MAX_TIMEOUTS:
+                    yield from self._unsuccessful(operation, is_repeated)
+                if operation.outcome != "failure":
+                    unanswered[operation.key] = operation
         yield from self._crowd_results()
 
     # --- many clients ----------------------------------------------------------------------------
@@ -131,44 +151,48 @@ class ClientScenes:
     def _crowds(self) -> Iterator[Scene]:
         """Yield a scene for each tick in which many operations start, if any of them times out."""
         for tick, crowd in self._story.crowds.items():
-            timeouts = [one for one in crowd if one.outcome == "timeout"]
+            timeouts = [op for op in crowd if op.outcome == "timeout"]
             if not timeouts:
                 continue
-            kinds = {one.kind for one in crowd}
+            kinds = {op.kind for op in crowd}
             do = _verb(crowd[0]) if len(kinds) == 1 else "ask for"
             title = f"Clients {do} {number_word(len(crowd))} keys at the same moment."
             note = ""
-            if any(one.key == self._story.key for one in timeouts):
+            if any(op.key == self._story.key for op in timeouts):
                 note = f"The story follows one of them: {quote_names(self._story.key)}."
             highlights = (("panel", "operations"),)
-            yield Scene(tick, tick + 1, title, note, 3, "Many clients", highlights)
+            yield Scene(tick, tick + 1, title, note, MAJOR, "Many clients", highlights)
 
     def _crowd_results(self) -> Iterator[Scene]:
         """Yield a scene that counts the unanswered operations, for each crowd that has any."""
         for tick, crowd in self._story.crowds.items():
-            bad = [one for one in crowd if one.outcome in ("timeout", "lost")]
-            if not bad:
+            unanswered = [op for op in crowd if op.outcome in ("timeout", "lost")]
+            if not unanswered:
                 continue
-            end = max(one.ended or 0 for one in crowd) + 1
-            some = f"{capitalize(number_word(len(bad)))} of the {number_word(len(crowd))} clients"
-            title = f"{some} {verb(len(bad), 'gets', 'get')} no answer."
-            note, crashed = "", sorted({one.coordinator for one in bad if one.outcome == "lost"})
-            if all(one.outcome == "lost" for one in bad):
-                they = verb(len(bad), "It", "They")
+            end = max(op.ended or 0 for op in crowd) + 1
+            how_many = capitalize(number_word(len(unanswered)))
+            subject = f"{how_many} of the {number_word(len(crowd))} clients"
+            title = f"{subject} {verb(len(unanswered), 'gets', 'get')} no answer."
+            note, crashed = (
+                "",
+                sorted({op.coordinator for op in unanswered if op.outcome == "lost"}),
+            )
+            if all(op.outcome == "lost" for op in unanswered):
+                they = verb(len(unanswered), "It", "They")
                 note = f"{they} had asked {name_peers(crashed)}, which crashed before answering."
             highlights = (("panel", "operations"), *highlight_peers(crashed))
             end = max(end, self._followed_until.get(tick, 0))
-            yield Scene(end - 1, end, title, note, 3, "", highlights)
+            yield Scene(end - 1, end, title, note, MAJOR, "", highlights)
 
     # --- successful operations -------------------------------------------------------------------
 
-    def _written(self, one: OperationView) -> Scene:
-        story, end = self._story, (one.ended or 0) + 1
-        kind = OPERATIONS[one.kind]
-        does = _filled(kind.phrase, one).replace(" ", "s ", 1)
-        title, note, weight, chapter = f"A client {does}.", "", 0, ""
-        if one.key == story.key:
-            stored = None if kind.deletes else one.value
+    def _written(self, operation: OperationView) -> Scene:
+        story, end = self._story, (operation.ended or 0) + 1
+        kind = OPERATIONS[operation.kind]
+        does = _filled(kind.phrase, operation).replace(" ", "s ", 1)
+        title, note, weight, chapter = f"A client {does}.", "", OMITTED, ""
+        if operation.key == story.key:
+            stored = None if kind.deletes else operation.value
             holders = [peer for peer, copy in story.stored(end).items() if copy.value == stored]
             peers = capitalize(name_peers(holders)) if holders else ""
             if holders and kind.deletes and self._run.offered.has_versions:
@@ -178,28 +202,30 @@ class ClientScenes:
                 title += f" {peers} now {verb(len(holders), 'keeps', 'keep')} it."
             elif not self._run.offered.has_versions:
                 # A user's node, such as a counter, may store a different value than the one sent.
-                title = f"A client {describe_request(one)}. It is told that this is done."
+                title = f"A client {describe_request(operation)}. It is told that this is done."
             if not kind.needs_key and story.is_new("create"):
-                weight, chapter = 3, "A key"
-                note = self._explain_replicas(one, holders) if self._run.has_ring else ""
-        if one.started in story.crowds:
-            keys = count(self._starts[one.started, one.kind] - 1, "other key")
-            note = f"{note} At the same moment clients {_verb(one)} {keys}.".strip()
-        start, highlights = one.started + 1, story.highlights()
-        return Scene(start, end, title, note, weight, chapter, highlights, (one,), True)
+                weight, chapter = MAJOR, "A key"
+                note = self._explain_replicas(operation, holders) if self._run.has_ring else ""
+        if operation.started in story.crowds:
+            keys = count(self._starts[operation.started, operation.kind] - 1, "other key")
+            note = f"{note} At the same moment clients {_verb(operation)} {keys}.".strip()
+        start, highlights = operation.started + 1, story.highlights()
+        return Scene(
+            start, end, title, note, weight, chapter, highlights, (operation,), reveals_outcome=True
+        )
 
-    def _explain_replicas(self, one: OperationView, holders: Sequence[int]) -> str:
+    def _explain_replicas(self, operation: OperationView, holders: Sequence[int]) -> str:
         """Explain why a new key is at `holders`, or return "" if the ring is not the reason."""
-        missing = {*one.replicas} - {*holders}
-        replicas = self._run.replica_set(self._story.key, one.started, missing)
+        missing = {*operation.replicas} - {*holders}
+        replicas = self._run.replica_set(self._story.key, operation.started, missing)
         crashed = {
             peer
             for change in self._run.changes
-            if change.what == "crashed" and change.tick <= one.started
+            if change.what == "crashed" and change.tick <= operation.started
             for peer in change.peers
         }
-        crashed -= {*self._run.members(one.started + 1)}
-        if len(replicas) < 2 or {*replicas} != {*one.replicas} or not missing <= crashed:
+        crashed -= {*self._run.members(operation.started + 1)}
+        if len(replicas) < 2 or {*replicas} != {*operation.replicas} or not missing <= crashed:
             return ""
         keep = "keep a copy each"
         if missing:
@@ -208,19 +234,19 @@ class ClientScenes:
         position = "Its name gives a key its position on the ring."
         return f"{position} The next {number_word(len(replicas))} peers clockwise {keep}."
 
-    def _read(self, one: OperationView, is_repeated: bool) -> Scene:
-        story, trace, end = self._story, self._trace(one), (one.ended or 0) + 1
+    def _read(self, operation: OperationView, is_repeated: bool) -> Scene:
+        story, trace, end = self._story, self._trace(operation), (operation.ended or 0) + 1
         answered = {answer.peer for answer in trace.answers}
         silent = [peer for peer in trace.replicas if peer not in answered]
-        quorum = f"{number_word(one.quorum)} {verb(one.quorum, 'is', 'are')}"
-        weight = 2 if one.key == story.key and story.is_new("read") else 0
-        key, value = quote_names(one.key), quote_names(one.value)
+        quorum = f"{number_word(operation.quorum)} {verb(operation.quorum, 'is', 'are')}"
+        weight = NORMAL if operation.key == story.key and story.is_new("read") else OMITTED
+        key, value = quote_names(operation.key), quote_names(operation.value)
         if not self._run.offered.shows_rounds:  # The number of required answers is unknown.
-            title, note = f"A client {describe_request(one)}. It gets {value}.", ""
+            title, note = f"A client {describe_request(operation)}. It gets {value}.", ""
         elif is_repeated:
             title = f"A client asks for {key} once more. It gets {value}."
             peers = capitalize(count(len(answered), "peer has", "peers have"))
-            note = f"{peers} answered, and {_needed(one)}."
+            note = f"{peers} answered, and {_needed(operation)}."
         elif silent:
             peers = name_peers(silent)
             if {*silent} & {*self._run.members(end)}:
@@ -228,108 +254,124 @@ class ClientScenes:
             else:
                 how = f"although {peers} {verb(len(silent), 'is', 'are')} silent"
             title = f"A client asks for {key}. It gets {value}, {how}."
-            some = (
+            subject = (
                 f"{capitalize(number_word(len(answered)))} of {count(len(trace.replicas), 'peer')}"
             )
-            note = f"{some} have answered, and {quorum} enough."
-            weight = 2 if story.is_new("silent") else weight
+            note = f"{subject} have answered, and {quorum} enough."
+            weight = NORMAL if story.is_new("silent") else weight
         else:
-            title = f"A client asks peer {one.coordinator} for {key}. It gets {value}."
-            others = [peer for peer in trace.replicas if peer != one.coordinator]
+            title = f"A client asks peer {operation.coordinator} for {key}. It gets {value}."
+            others = [peer for peer in trace.replicas if peer != operation.coordinator]
             has = [f"asked {name_peers(others)}"] if others else []
             has += ["looked at its own copy"] if len(others) < len(trace.replicas) else []
-            why = ": one alone could be out of date" if one.quorum > 1 else ""
-            note = f"Peer {one.coordinator} has {', and '.join(has)}. "
-            note += f"It needs {count(one.quorum, 'answer', 'equal answers')}{why}."
-        start, highlights = one.started + 1, story.highlights()
-        return Scene(start, end, title, note, weight, "", highlights, (one,), True)
+            why = ": one alone could be out of date" if operation.quorum > 1 else ""
+            note = f"Peer {operation.coordinator} has {', and '.join(has)}. "
+            note += f"It needs {count(operation.quorum, 'answer', 'equal answers')}{why}."
+        start, highlights = operation.started + 1, story.highlights()
+        return Scene(
+            start, end, title, note, weight, "", highlights, (operation,), reveals_outcome=True
+        )
 
     # --- other operations ------------------------------------------------------------------------
 
-    def _unsuccessful(self, one: OperationView, is_repeated: bool) -> Iterator[Scene]:
-        start, end = one.started + 1, (one.ended or 0) + 1
-        highlights = (("key", one.key),) if one.key == self._story.key else ()
-        title, note, weight = f"A client {describe_request(one)}.", "", 2
-        if one.outcome == "timeout" and not is_repeated:
-            yield from self._timeout(one, title, highlights)
+    def _unsuccessful(self, operation: OperationView, is_repeated: bool) -> Iterator[Scene]:
+        start, end = operation.started + 1, (operation.ended or 0) + 1
+        highlights = (("key", operation.key),) if operation.key == self._story.key else ()
+        title, note, weight = f"A client {describe_request(operation)}.", "", NORMAL
+        if operation.outcome == "timeout" and not is_repeated:
+            yield from self._timeout(operation, title, highlights)
             return
-        if one.outcome == "failure":
+        if operation.outcome == "failure":
             title = f"{title} {self._failure}"
             # In a log a timeout looks like a failure.
             if (
-                answers := len(self._trace(one).answers)
-            ) < one.quorum and self._run.offered.shows_rounds:
-                some = (
+                answers := len(self._trace(operation).answers)
+            ) < operation.quorum and self._run.offered.shows_rounds:
+                subject = (
                     f"Only {count(answers, 'peer has', 'peers have')}" if answers else "No peer has"
                 )
-                note = f"{some} answered, and {_needed(one)}."
-        elif one.outcome == "lost":
-            title = f"{title} But peer {one.coordinator} goes down, so there will be no answer."
+                note = f"{subject} answered, and {_needed(operation)}."
+        elif operation.outcome == "lost":
+            title = (
+                f"{title} But peer {operation.coordinator} goes down, so there will be no answer."
+            )
         else:
             title = f"{title} Again there is no answer in time."
-        yield Scene(start, end, title, note, weight, "", highlights, (one,), True)
+        yield Scene(
+            start, end, title, note, weight, "", highlights, (operation,), reveals_outcome=True
+        )
 
-    def _timeout(self, one: OperationView, request: str, highlights: Highlights) -> Iterator[Scene]:
+    def _timeout(
+        self, operation: OperationView, request: str, highlights: Highlights
+    ) -> Iterator[Scene]:
         """Yield up to three scenes for an operation that timed out.
 
         They show that too few replicas reply, that the operation times out, and that a write was
         stored anyway.
         """
-        start, end = one.started + 1, (one.ended or 0) + 1
-        trace = self._trace(one)
+        start, end = operation.started + 1, (operation.ended or 0) + 1
+        trace = self._trace(operation)
         replied = min(trace.since + 3, end)
         replies = sum(answer.tick <= replied for answer in trace.answers)
         # A replica with no answer in the trace may still have sent a reply that did not count. In
         # that case we must not say that too few replicas replied.
-        heard = {m.source for m in trace.messages if m.arrives and m.target == one.coordinator}
-        heard |= {one.coordinator} & {*one.replicas, *trace.replicas}
+        heard = {
+            m.source for m in trace.messages if m.arrives and m.target == operation.coordinator
+        }
+        heard |= {operation.coordinator} & {*operation.replicas, *trace.replicas}
         is_counted = trace.writes or heard <= {answer.peer for answer in trace.answers}
         is_few = (
-            replies == len(trace.answers) < one.quorum
+            replies == len(trace.answers) < operation.quorum
             and is_counted
             and self._run.offered.shows_rounds
         )
         does = "confirm" if trace.writes else "answer"
-        some = f"No peer {does}s"
+        clause = f"No peer {does}s"
         if replies:
             few = count(replies, "peer")
             if replies < len(trace.replicas):
                 few = f"{number_word(replies)} of {count(len(trace.replicas), 'peer')}"
-            some = f"Only {few} {verb(replies, f'{does}s', does)}"
-        some += " it" if trace.writes else ""
+            clause = f"Only {few} {verb(replies, f'{does}s', does)}"
+        clause += " it" if trace.writes else ""
         after = f"After {count(end - start, 'tick')}"
-        needs = count(one.quorum, "confirmation" if trace.writes else "answer")
-        note = f"Peer {one.coordinator} needs {needs}"
-        if one.quorum > 1:
+        needs = count(operation.quorum, "confirmation" if trace.writes else "answer")
+        note = f"Peer {operation.coordinator} needs {needs}"
+        if operation.quorum > 1:
             note += f": one alone could {'crash' if trace.writes else 'be out of date'}"
         note = f"{note}." if self._run.offered.shows_rounds else ""
         if replied < end - 1 and is_few:
-            yield Scene(start, replied, f"{request} {some}.", note, 3, "", highlights, (one,))
+            yield Scene(
+                start, replied, f"{request} {clause}.", note, MAJOR, "", highlights, (operation,)
+            )
             start = replied
             title, note = f"{after} the operation times out: the client gets no answer.", ""
         else:
             title = f"{request} {after} it has no answer."
             if is_few:
-                note = f"{some}, and {_needed(one)}."
-        yield Scene(start, end, title, note, 3, "", highlights, (one,), True)
-        yield from self._written_anyway(one, end)
+                note = f"{clause}, and {_needed(operation)}."
+        yield Scene(
+            start, end, title, note, MAJOR, "", highlights, (operation,), reveals_outcome=True
+        )
+        yield from self._written_anyway(operation, end)
 
-    def _written_anyway(self, one: OperationView, end: int) -> Iterator[Scene]:
+    def _written_anyway(self, operation: OperationView, end: int) -> Iterator[Scene]:
         """Yield a scene if a write that timed out was stored anyway."""
         story = self._story
-        if one.key != story.key or not OPERATIONS[one.kind].stores:
+        if operation.key != story.key or not OPERATIONS[operation.kind].stores:
             return
         changes = [time for time, _ in story.key_history if end < time <= end + 2 * AFTERMATH_TICKS]
         time = max([end + 1, *changes])
-        holders = [peer for peer, value in story.values(time).items() if value == one.value]
-        writes = [o for o in story.operations if o.key == one.key and OPERATIONS[o.kind].writes]
-        if holders and sum(o.value == one.value for o in writes) == 1:
+        holders = [peer for peer, value in story.values(time).items() if value == operation.value]
+        writes = [
+            o for o in story.operations if o.key == operation.key and OPERATIONS[o.kind].writes
+        ]
+        if holders and sum(o.value == operation.value for o in writes) == 1:
             peers = f"{name_peers(holders)} {verb(len(holders))}"
             title = f"Yet {quote_names(story.key)} was saved: {peers} it."
             note = "No answer in time is not a no: the client cannot know whether its request was "
             note += "carried out."
-            self._followed_until[one.started] = time
-            yield Scene(time - 1, time, title, note, 3, "", story.highlights())
+            self._followed_until[operation.started] = time
+            yield Scene(time - 1, time, title, note, MAJOR, "", story.highlights())
 
     # --- partitions ------------------------------------------------------------------------------
 
@@ -344,32 +386,34 @@ class ClientScenes:
             return None
         sides = splits[-1].sides
         found = [next((o for o in operations if o.coordinator in side), None) for side in sides]
-        asked = [one for one in found if one is not None and one.outcome is not None]
+        asked = [op for op in found if op is not None and op.outcome is not None]
         if len(asked) < len(sides):
             return None
         kind, two = OPERATIONS[first.kind], len(sides) == 2
         title = f"Clients on {'both' if two else f'all {number_word(len(sides))}'} sides "
         title += f"{_verb(first)} {quote_names(first.key)}"
         if kind.stores and kind.needs_key:
-            title += f", {join_words([f'to {quote_names(one.value)}' for one in asked])}"
-        values = {one.value for one in asked if one.outcome == "success"}
+            title += f", {join_words([f'to {quote_names(op.value)}' for op in asked])}"
+        values = {op.value for op in asked if op.outcome == "success"}
         note = self._count_on_sides(first, sides) if self._run.offered.shows_rounds else ""
         if not kind.writes and len(values) > 1 and _all_succeeded(asked):
             note = "No side can know what the others have done."
             if two:
                 note = "Neither side can know what the other has done."
         title = f"{title}. {_describe_outcomes(asked)}."
-        start = min(one.started for one in asked) + 1
-        end = max(one.ended or 0 for one in asked) + 1
+        start = min(op.started for op in asked) + 1
+        end = max(op.ended or 0 for op in asked) + 1
         highlights = self._story.highlights()
-        return Scene(start, end, title, note, 3, "", highlights, tuple(asked), True)
+        return Scene(
+            start, end, title, note, MAJOR, "", highlights, tuple(asked), reveals_outcome=True
+        )
 
-    def _count_on_sides(self, one: OperationView, sides: Sequence[Sequence[int]]) -> str:
+    def _count_on_sides(self, operation: OperationView, sides: Sequence[Sequence[int]]) -> str:
         """Describe how many answers the operation needs, and how many copies each side has."""
-        holders = self._story.values(one.started).keys()
+        holders = self._story.values(operation.started).keys()
         numbers = [len(holders & {*side}) for side in sides]
         copies = [count(numbers[0], "copy", "copies"), *map(number_word, numbers[1:])]
-        needs = f"Each needs {count(one.quorum, 'answer')}"
+        needs = f"Each needs {count(operation.quorum, 'answer')}"
         if len({*numbers}) == 1 and numbers[0]:
             return f"{needs}, and has {copies[0]} on its side."
         have = [f"{name_span(side)} {'have ' * (not i)}{copies[i]}" for i, side in enumerate(sides)]
@@ -377,24 +421,24 @@ class ClientScenes:
 
 
 def _all_succeeded(operations: Sequence[OperationView]) -> bool:
-    return all(one.outcome == "success" for one in operations)
+    return all(operation.outcome == "success" for operation in operations)
 
 
 def _describe_outcomes(operations: Sequence[OperationView]) -> str:
     """Describe the outcomes of one request on each side of a partition, without a full stop."""
     kind, two = OPERATIONS[operations[0].kind], len(operations) == 2
-    successes = [one for one in operations if one.outcome == "success"]
+    successes = [operation for operation in operations if operation.outcome == "success"]
     all_ = "Both" if two else f"All {number_word(len(operations))}"
     if len(successes) < len(operations):
-        some = "Neither" if two else "None"
+        subject = "Neither" if two else "None"
         if successes:
-            some = f"Only {number_word(len(successes))}"
+            subject = f"Only {number_word(len(successes))}"
         if not kind.writes:
-            return f"{some} {'get' if len(successes) > 1 else 'gets'} an answer"
-        return f"{some} {'succeed' if len(successes) > 1 else 'succeeds'}"
+            return f"{subject} {'get' if len(successes) > 1 else 'gets'} an answer"
+        return f"{subject} {'succeed' if len(successes) > 1 else 'succeeds'}"
     if kind.writes:
         return f"{all_} are told that it is {'done' if kind.deletes else 'saved'}"
-    values = [*dict.fromkeys(quote_names(one.value) for one in successes)]
+    values = [*dict.fromkeys(quote_names(op.value) for op in successes)]
     if len(values) == 1:
         return f"{all_} get {values[0]}"
     return (

@@ -238,7 +238,7 @@ class StoryFacts:
         There is one entry for each change of the counts. They are recorded only after a crash,
         leave, join or fault has affected the peer.
         """
-        return [one for one in self._listing_counts[peer] if one.snapshot >= since]
+        return [counts for counts in self._listing_counts[peer] if counts.snapshot >= since]
 
     def listed_while_down(self) -> list[int]:
         """Return the peers that are currently down, but are still in some peer's member list."""
@@ -271,15 +271,15 @@ class StoryFacts:
         self, tick: int, what: GroupChangeKind, peer: int, with_disk: bool = False
     ) -> None:
         """Record a change of `peer`, merging it with the previous change if that is the same."""
-        at = len(self.changes) - 1
-        while at >= 0 and self.changes[at].fault and self.changes[at].tick == tick:
-            at -= 1  # Skip fault changes, such as a pause that ends because its peer crashed.
-        last = self.changes[at] if at >= 0 else None
+        index = len(self.changes) - 1
+        while index >= 0 and self.changes[index].fault and self.changes[index].tick == tick:
+            index -= 1  # Skip fault changes, such as a pause that ends because its peer crashed.
+        last = self.changes[index] if index >= 0 else None
         if last and (last.tick, last.what, last.with_disk) == (tick, what, with_disk):
-            self.changes[at] = last._replace(peers=tuple(sorted((*last.peers, peer))))
+            self.changes[index] = last._replace(peers=tuple(sorted((*last.peers, peer))))
         else:
             self.changes.append(GroupChange(tick, what, (peer,), with_disk=with_disk))
-        self._listing_counts[peer]  # observed from now on
+        self._listing_counts[peer]  # Creating the entry starts the counting for this peer.
 
     def _action_applied(self, event: ActionApplied) -> None:
         if isinstance(event.action, Forget):
@@ -320,7 +320,7 @@ class StoryFacts:
             self._sides = tuple(np.array(side) - 1 for side in sides)
             self._processed = -1  # Force a recount at the end of this tick.
         for peer in () if sides else fault.peers:
-            self._listing_counts[peer]  # observed from now on
+            self._listing_counts[peer]  # Creating the entry starts the counting for this peer.
         self.changes.append(GroupChange(event.tick, "began", fault=fault, sides=sides))
 
     def _fault_ended(self, event: FaultEnded) -> None:
@@ -413,8 +413,8 @@ def partition_sides(fault: LastingFault, live: Sequence[int]) -> tuple[tuple[int
     effect = fault.effect(Peers(peers, peers))
     if effect.places is None or effect.fate != CUT or effect.probability < 1 or effect.reach:
         return ()
-    places = effect.places
-    sides = [tuple(peers[places == place].tolist()) for place in np.unique(places)]
+    side_ids = effect.places
+    sides = [tuple(peers[side_ids == side_id].tolist()) for side_id in np.unique(side_ids)]
     return tuple(sides) if len(sides) > 1 else ()
 
 

@@ -21,7 +21,14 @@ from ringscope.phrasing import (
 from ringscope.protocol.store.messages import is_repair_version
 from ringscope.teaching.story.facts import GroupChange, StoredCopy, StoryFacts
 from ringscope.teaching.story.reactions import Reactions, chapter_title, ticks_after
-from ringscope.teaching.story.scene import AFTERMATH_TICKS, Scene, StoryContext
+from ringscope.teaching.story.scene import (
+    AFTERMATH_TICKS,
+    MAJOR,
+    MINOR,
+    NORMAL,
+    Scene,
+    StoryContext,
+)
 
 
 class FaultScenes:
@@ -48,7 +55,7 @@ class FaultScenes:
         is_new = self._story.is_new(f"fault {effect}") or active.count(effect) > 1
         title = f"{'From now on' if is_new else 'Again'} {effect}."
         highlights = tuple(("peer", peer) for peer in fault.peers)
-        yield Scene(tick, tick + 4, title, note, 3, chapter_title(change), highlights)
+        yield Scene(tick, tick + 4, title, note, MAJOR, chapter_title(change), highlights)
         yield from self._suspicions(change)
 
     def _suspicions(self, change: GroupChange) -> Iterator[Scene]:
@@ -77,8 +84,8 @@ class FaultScenes:
 
         Only the times after `since`, up to and including `until`, are considered.
         """
-        during = [one for one in self._run.false_suspicions if since < one[0] <= until]
-        time, number = max(during, key=lambda one: one[1], default=(0, 0))
+        during = [entry for entry in self._run.false_suspicions if since < entry[0] <= until]
+        time, number = max(during, key=lambda entry: entry[1], default=(0, 0))
         if not number:
             return
         peers = count(number, "live peer is", "live peers are")
@@ -88,7 +95,7 @@ class FaultScenes:
         note += self._reactions.explain_suspicion()
         is_new = self._story.is_new("unfounded")
         title = f"{capitalize(peers) if is_new else f'Again {peers}'} suspected."
-        yield Scene(time - 4, time, title, note, 2, "", (("view", "members"),))
+        yield Scene(time - 4, time, title, note, NORMAL, "", (("view", "members"),))
 
     def _suspected_by_some(self, change: GroupChange) -> Iterator[Scene]:
         """Yield a scene for the moment at which an affected live peer is suspected the most."""
@@ -103,11 +110,11 @@ class FaultScenes:
         ]
         number, time, peer, others = max(found, default=(0, 0, 0, 0))
         if number:
-            some = f"{capitalize(number_word(number))} of {count(others, 'other')}"
+            subject = f"{capitalize(number_word(number))} of {count(others, 'other')}"
             suspect = verb(number, "suspects", "suspect")
-            title = f"{some} {suspect} peer {peer}, although it is alive."
+            title = f"{subject} {suspect} peer {peer}, although it is alive."
             note = "To them, silence looks just like a crash."
-            yield Scene(-time - 3, -time, title, note, 2, "", (("peer", peer),))
+            yield Scene(-time - 3, -time, title, note, NORMAL, "", (("peer", peer),))
 
     def _next_fault(self, change: GroupChange) -> int:
         """Return the next tick in which any fault begins or ends, or else the end of the run."""
@@ -129,9 +136,9 @@ class FaultScenes:
             title += f": {parts}." if len(sides) <= NAMED else "."
             link = "part to part"
         note = "This is not a crash: all peers keep running, but no message gets from "
-        yield Scene(tick, tick + 1, title, f"{note}{link}.", 3, "The network splits")
+        yield Scene(tick, tick + 1, title, f"{note}{link}.", MAJOR, "The network splits")
         until = self._next_fault(change)
-        across = [one for one in self._run.across if tick < one.snapshot <= until]
+        across = [counts for counts in self._run.across if tick < counts.snapshot <= until]
         size = sum(map(len, sides))
         pairs = sum(len(side) * (size - len(side)) for side in sides)
         suspected = next((a.snapshot for a in across if a.listed == a.suspected == pairs), None)
@@ -141,8 +148,8 @@ class FaultScenes:
             if two:
                 title = "Each side suspects all peers on the other."
             note = "To them, a broken network looks just like a crash."
-            yield Scene(suspected - 3, suspected, title, note, 3)
-        removed = next((one.snapshot for one in across if one.listed == 0), None)
+            yield Scene(suspected - 3, suspected, title, note, MAJOR)
+        removed = next((counts.snapshot for counts in across if counts.listed == 0), None)
         if removed is None:
             return
         lists = "neither side lists the other" if two else "no part lists the others"
@@ -150,7 +157,7 @@ class FaultScenes:
         rings = "rings" if self._run.has_ring else "groups"
         note = f"Now there are {number_word(len(sides))} {rings}, each without the peers of the "
         note += "other." if two else "others."
-        yield Scene(removed - 3, removed, title, note, 3, "", self._story.highlights())
+        yield Scene(removed - 3, removed, title, note, MAJOR, "", self._story.highlights())
         for scene in self._reactions.copied(tick, min(until, removed + AFTERMATH_TICKS)):
             holders = self._story.values(scene.tick).keys()
             [fewest, *more] = sorted({len(holders & {*side}) for side in sides})
@@ -172,7 +179,8 @@ class FaultScenes:
         if not fault.peers and any(type(other) is type(fault) for other in others):
             return  # Another fault of the same kind is still active.
         complete = next(
-            (time for time, is_so in self._run.complete_since if is_so and time > tick), None
+            (time for time, is_complete in self._run.complete_since if is_complete and time > tick),
+            None,
         )
         if complete and complete > min(self._next_fault(change), tick + 2 * AFTERMATH_TICKS):
             complete = None
@@ -184,7 +192,7 @@ class FaultScenes:
             yield from self._merged(tick, complete, note)
         else:
             title = fault.format_sentence(fault.ended)
-            yield Scene(tick, complete or tick + 1, title, note, 2 if complete else 1)
+            yield Scene(tick, complete or tick + 1, title, note, NORMAL if complete else MINOR)
 
     def _merged(self, tick: int, complete: int | None, note: str) -> Iterator[Scene]:
         """Yield the scenes in which the sides of a partition merge, and the newest copy wins."""
@@ -194,8 +202,12 @@ class FaultScenes:
         copies = story.values(time)
         values = sorted({*copies.values()})
         if len(values) > 1:
-            holders = {one: [p for p, value in copies.items() if value == one] for one in values}
-            on = [f"{quote_names(value)} on {name_peers(some)}" for value, some in holders.items()]
+            holders = {
+                wanted: [p for p, value in copies.items() if value == wanted] for wanted in values
+            }
+            on = [
+                f"{quote_names(value)} on {name_peers(group)}" for value, group in holders.items()
+            ]
             note = f"But {key} has {number_word(len(values))} values: {', and '.join(on)}."
         elif time != complete:
             note = ""
@@ -203,7 +215,7 @@ class FaultScenes:
         ends = [(o.ended or 0) + 1 for o in story.operations if o.started < tick]
         since = max([tick, *(end for end in ends if end < time)])
         title = "The network is whole again."
-        yield Scene(since, time, title, note, 3, "Together again", story.highlights())
+        yield Scene(since, time, title, note, MAJOR, "Together again", story.highlights())
         if len(values) > 1 and settled:
             yield from self._winner(time, settled)
 
@@ -216,12 +228,12 @@ class FaultScenes:
         if not self._run.offered.has_versions:  # A user's node may not pick the newest version.
             [value] = {*story.values(time).values()}
             title = f"All copies of {quote_names(story.key)} are {quote_names(value)} now."
-            yield Scene(time - 2, time, title, "", 3, "", story.highlights())
+            yield Scene(time - 2, time, title, "", MAJOR, "", story.highlights())
             return
         copies = sorted(story.stored(before).values(), key=lambda copy: copy.version)
         losers = [copy for copy in copies if copy.value not in (None, winner.value)]
         writers = [*map(self._writer, losers)]
-        last = max(writers, key=lambda one: one.started)
+        last = max(writers, key=lambda writer: writer.started)
         won, lost = quote_names(winner.value), quote_names(*dict.fromkeys(o.value for o in losers))
         title, note = f"The newest value wins: {won} replaces {lost}.", ""
         if losers[-1].version > winner.version:
@@ -229,18 +241,20 @@ class FaultScenes:
         elif last.started > self._writer(winner).started:
             title = f"The winner is {won}, although {quote_names(last.value)} was written later."
             note = self._explain_version(winner, last)
-        elif saved := [one.value for one in writers if one.outcome == "success"]:
+        elif saved := [writer.value for writer in writers if writer.outcome == "success"]:
             client = f"The client that wrote {quote_names(saved[-1])}"
             note = f"{client} had been told that it was saved."
-        yield Scene(time - 2, time, title, note, 3, "", story.highlights())
+        yield Scene(time - 2, time, title, note, MAJOR, "", story.highlights())
 
     def _writer(self, copy: StoredCopy) -> OperationView:
         """Return the operation that wrote the value of `copy`, ignoring later repairs."""
         versions = [
-            one.version
+            stored.version
             for _, copies in self._story.key_history
-            for one in copies.values()
-            if one.cause == "write" and one.value == copy.value and one.version <= copy.version
+            for stored in copies.values()
+            if stored.cause == "write"
+            and stored.value == copy.value
+            and stored.version <= copy.version
         ]
         return self._run.operation(max(versions, default=copy.version)[1])
 
@@ -253,9 +267,11 @@ class FaultScenes:
             return f"Peer {source.coordinator} has repaired its copies since, with a new version."
         clocks = [
             fault
-            for one, sign in ((source, 1), (loser, -1))
-            for fault in active_faults(self._run, one.started)
-            if isinstance(fault, Skew) and fault.peer == one.coordinator and sign * fault.by > 0
+            for operation, sign in ((source, 1), (loser, -1))
+            for fault in active_faults(self._run, operation.started)
+            if isinstance(fault, Skew)
+            and fault.peer == operation.coordinator
+            and sign * fault.by > 0
         ]
         if sum(abs(clock.by) for clock in clocks) > loser.started - source.started:
             wrong = join_words(clock.format_sentence(clock.says) for clock in clocks)
@@ -270,4 +286,6 @@ class FaultScenes:
 
 def active_faults(run: StoryFacts, tick: int) -> list[LastingFault]:
     """Return the faults that are active at the end of `tick`."""
-    return [one.fault for one in run.incidents.faults_during(tick, tick) if one.fault]
+    return [
+        incident.fault for incident in run.incidents.faults_during(tick, tick) if incident.fault
+    ]

@@ -9,7 +9,7 @@ from ringscope.teaching.story.facts import StoryFacts
 from ringscope.teaching.story.fault_scenes import FaultScenes, active_faults
 from ringscope.teaching.story.node_scenes import describe_failures, describe_states
 from ringscope.teaching.story.peer_scenes import PeerScenes
-from ringscope.teaching.story.scene import Scene, StoryContext
+from ringscope.teaching.story.scene import MAJOR, Scene, StoryContext
 from ringscope.teaching.story.wait_scenes import last_wait, wait_scenes
 
 
@@ -39,7 +39,7 @@ def opening_scene(run: StoryFacts) -> Scene | None:
     )
     if run.offered.may_crash:  # This is a user's code, and we know only its name.
         note = f"A peer is a computer, and each runs `{run.offered.name}`. Time passes in ticks."
-    return Scene(time, time, title, note, 3, "The group")
+    return Scene(time, time, title, note, MAJOR, "The group")
 
 
 def group_scenes(story: StoryContext) -> Iterator[Scene]:
@@ -63,13 +63,13 @@ def group_scenes(story: StoryContext) -> Iterator[Scene]:
 def _not_checked(story: StoryContext) -> Iterator[str]:
     """Yield sentences about what the run did not exercise, so that the story does not mislead."""
     monitor, names = story.run.properties, {"invariant", "eventually"}
-    if story.run.offered.may_crash and any(not one.writes for one in story.operations):
+    if story.run.offered.may_crash and any(not operation.writes for operation in story.operations):
         names.add("consistency")
-    for one in summarize_properties(monitor.changes if monitor else ()):
-        if one.name == faults.NAME or one.unchanged:
-            yield one.text
-        elif one.is_unchecked and one.name in names:
-            yield f"The property {one.name} was not checked. {one.text}"
+    for verdict in summarize_properties(monitor.changes if monitor else ()):
+        if verdict.name == faults.NAME or verdict.unchanged:
+            yield verdict.text
+        elif verdict.is_unchecked and verdict.name in names:
+            yield f"The property {verdict.name} was not checked. {verdict.text}"
 
 
 def closing_scene(story: StoryContext) -> Scene:
@@ -93,20 +93,20 @@ def closing_scene(story: StoryContext) -> Scene:
         keys = capitalize(count(lost, "key is", "keys are"))
         notes.append(f"{keys} missing: no running peer has a copy any more.")
     elif copies:
-        some = capitalize(count(missing, "copy is", "copies are")) if missing else "No copy is"
-        notes.append(f"{some} missing.")
-    ended = [one for one in story.operations if one.outcome]
-    if unanswered := sum(one.outcome in ("timeout", "lost") for one in ended):
-        some = f"{number_word(unanswered)} of {number_word(len(ended))} requests"
-        some = capitalize(some) if len(ended) > 1 else "The only request"
-        notes.append(f"{some} got no answer.")
+        subject = capitalize(count(missing, "copy is", "copies are")) if missing else "No copy is"
+        notes.append(f"{subject} missing.")
+    ended = [operation for operation in story.operations if operation.outcome]
+    if unanswered := sum(operation.outcome in ("timeout", "lost") for operation in ended):
+        subject = f"{number_word(unanswered)} of {number_word(len(ended))} requests"
+        subject = capitalize(subject) if len(ended) > 1 else "The only request"
+        notes.append(f"{subject} got no answer.")
     elif len(ended) > 1 and not lost and not story.wrong:
         all_ = "Both" if len(ended) == 2 else f"All {number_word(len(ended))}"
         notes.append(f"{all_} requests got an answer.")
-    if wrong := sum(one.transaction in story.wrong for one in ended):
-        some = count(wrong, "answer was", "answers were")
+    if wrong := sum(operation.transaction in story.wrong for operation in ended):
+        subject = count(wrong, "answer was", "answers were")
         notes.append(
-            f"{capitalize(some) if wrong < MAX_WRONG_ANSWERS else f'At least {some}'} wrong."
+            f"{capitalize(subject) if wrong < MAX_WRONG_ANSWERS else f'At least {subject}'} wrong."
         )
     if (
         (open_ := len(story.operations) - len(ended))
@@ -123,4 +123,4 @@ def closing_scene(story: StoryContext) -> Scene:
         notes.append(f"Until the end {active[-1].format_sentence(active[-1].says)}.")
     if not story.operations and not run.changes and not run.offered.may_crash:
         notes = ["Nothing has happened to them. In the workbench you can change that."]
-    return Scene(time, time, title, " ".join(notes), 3, "The end")
+    return Scene(time, time, title, " ".join(notes), MAJOR, "The end")

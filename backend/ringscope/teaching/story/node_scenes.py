@@ -7,7 +7,7 @@ from ringscope.history.node_states import StateChange
 from ringscope.phrasing import capitalize, count, join_words, name_peers, verb
 from ringscope.teaching.story.facts import GroupChange, StoryFacts
 from ringscope.teaching.story.said_scenes import said_scenes
-from ringscope.teaching.story.scene import Scene, StoryContext, highlight_peers
+from ringscope.teaching.story.scene import MAJOR, MINOR, Scene, StoryContext, highlight_peers
 
 #: The number of state change scenes that are always kept, and the maximum number.
 _MAIN_CHANGES, _MAX_CHANGES = 6, 12
@@ -31,24 +31,26 @@ def node_scenes(story: StoryContext) -> Iterator[Scene]:
             groups.append(group)
         group.append(change)
     for number, group in enumerate(groups[:_MAX_CHANGES]):
-        yield _changed(run, group, 3 if number < _MAIN_CHANGES else 1)
-    for one in run.nodes.violations:
-        time = one.tick + 1
-        title = f"Something has gone wrong. The invariant “{one.invariant.removesuffix('.')}” "
-        title += f"fails: {as_code(one.error)}." if one.error else "is violated."
+        yield _changed(run, group, MAJOR if number < _MAIN_CHANGES else MINOR)
+    for violation in run.nodes.violations:
+        time = violation.tick + 1
+        title = (
+            f"Something has gone wrong. The invariant “{violation.invariant.removesuffix('.')}” "
+        )
+        title += f"fails: {as_code(violation.error)}." if violation.error else "is violated."
         note = " ".join(describe_states(run, run.members(time), time))
-        yield Scene(one.tick, time, title, note, 3, is_wrong=True, violates="invariant")
+        yield Scene(violation.tick, time, title, note, MAJOR, is_wrong=True, violates="invariant")
 
 
 def _changed(run: StoryFacts, group: Sequence[StateChange], weight: int) -> Scene:
-    first, time, peers = group[0], group[-1].time, sorted({one.peer for one in group})
+    first, time, peers = group[0], group[-1].time, sorted({change.peer for change in group})
     title = (
         f"{capitalize(name_peers(peers))} now {verb(len(peers))} {_pair(first.name, first.value)}."
     )
     notes = []
-    if all(one.before == first.before for one in group):
+    if all(change.before == first.before for change in group):
         notes.append(f"Before, that was {', then '.join(map(as_code, first.before[-3:]))}.")
-    along, *others = (run.nodes.changed_with(one).items() for one in group)
+    along, *others = (run.nodes.changed_with(change).items() for change in group)
     if shared := [_pair(*pair) for pair in along if all(pair in other for other in others)]:
         notes.append(f"With it {verb(len(shared), 'comes', 'come')} {join_words(shared[:3])}.")
     same = [
@@ -76,16 +78,16 @@ def describe_states(
         for peer in peers:
             by_value[run.nodes.value(name, peer, time)].append(peer)
         by_value.pop(None, None)
-        for value, some in sorted(by_value.items(), key=lambda one: len(one[1]))[:3]:
-            yield f"{capitalize(name_peers(some))} {had or verb(len(some))} {_pair(name, value)}."
+        for value, group in sorted(by_value.items(), key=lambda item: len(item[1]))[:3]:
+            yield f"{capitalize(name_peers(group))} {had or verb(len(group))} {_pair(name, value)}."
 
 
 def describe_failures(run: StoryFacts) -> Iterator[str]:
     """Yield sentences that say how many exceptions and invariant violations the nodes had."""
-    stops = [one for one in run.nodes.errors.values() if one.limit]
+    stops = [error for error in run.nodes.errors.values() if error.limit]
     if errors := len(run.nodes.errors) - len(stops):
         yield f"Handlers raised {count(errors, 'exception')}."
-    yield from (one.brief for one in stops[:1])
+    yield from (error.brief for error in stops[:1])
     if violations := len(run.nodes.violations):
         yield f"{capitalize(count(violations, 'invariant was', 'invariants were'))} violated."
 
@@ -96,16 +98,16 @@ def with_error(story: StoryContext, scene: Scene, crash: GroupChange) -> Scene:
     error = next(filter(None, errors), None)
     if error is None:
         return scene
-    place = f"{error.file}:{error.line}"
+    location = f"{error.file}:{error.line}"
     handled = f", while it handled {as_code(error.handled)}" if error.handled else ""
     note = (
         f"The handler {as_code(error.handler)} of peer {error.peer} raised {as_code(error.error)} "
     )
-    note += f"in {as_code(place)}{handled}."
+    note += f"in {as_code(location)}{handled}."
     if story.run.offered.is_remote or error.limit:  # These errors already have a full sentence.
         note = error.text
     return scene._replace(
-        note=note, weight=3 if story.is_new(place) else scene.weight, is_wrong=True
+        note=note, weight=MAJOR if story.is_new(location) else scene.weight, is_wrong=True
     )
 
 

@@ -14,7 +14,16 @@ from ringscope.phrasing import (
 from ringscope.teaching.story.facts import GroupChange
 from ringscope.teaching.story.node_scenes import describe_states, with_error
 from ringscope.teaching.story.reactions import Reactions, chapter_title, short_list, ticks_after
-from ringscope.teaching.story.scene import AFTERMATH_TICKS, Scene, StoryContext, highlight_peers
+from ringscope.teaching.story.scene import (
+    AFTERMATH_TICKS,
+    MAJOR,
+    MINOR,
+    NORMAL,
+    OMITTED,
+    Scene,
+    StoryContext,
+    highlight_peers,
+)
 
 _NOBODY = "Nobody is left in the group."
 
@@ -38,10 +47,12 @@ class PeerScenes:
         """
         story = self._story
         crashes = [change for change in self._run.changes if change.what == "crashed"]
-        of_holders = [one for one in crashes if {*one.peers} & story.values(one.tick).keys()]
+        of_holders = [
+            crash for crash in crashes if {*crash.peers} & story.values(crash.tick).keys()
+        ]
         for operation in story.operations:
             if operation.key == story.key and operation.outcome in ("timeout", "lost"):
-                before = [one for one in of_holders if one.tick <= (operation.ended or 0)]
+                before = [crash for crash in of_holders if crash.tick <= (operation.ended or 0)]
                 if before:
                     return before[-1]
         return next(iter([*of_holders, *crashes]), None)
@@ -65,16 +76,19 @@ class PeerScenes:
         crash = verb(len(peers), "crashes", "crash at the same moment")
         title = f"{capitalize(name_peers(peers))} {crash}."
         crashes = (self._run.incidents.last(peer, tick, "crashed") for peer in peers)
-        for one in crashes:
-            if one and one.within:
-                note = f"Peer {one.peer} stops in the middle of a step, {one.within.clause}. {note}"
+        for incident in crashes:
+            if incident and incident.within:
+                clause = incident.within.clause
+                note = f"Peer {incident.peer} stops in the middle of a step, {clause}. {note}"
         highlights = story.highlights(peers) if before else highlight_peers(peers)
         if keys := 0 if lost else self._run.lost_at(tick + 1) - self._run.lost_at(tick):
             are = capitalize(count(keys, "key is", "keys are"))
             note = f"{are} lost: no other peer had a copy."
         if is_last := self._ends_group(change):
             note = _NOBODY
-        weight = 3 if is_main or is_last else 2 if lost and story.is_new("crash") else 1
+        weight = (
+            MAJOR if is_main or is_last else NORMAL if lost and story.is_new("crash") else MINOR
+        )
         chapter = chapter_title(change)
         note = " ".join([*describe_states(self._run, peers, tick, "had"), note])
         crash_scene = Scene(tick, tick + 1, title, note, weight, chapter, highlights, change=change)
@@ -90,9 +104,9 @@ class PeerScenes:
             since = ticks_after(tick + 1, removed)
             unlisted = f"{since} after the crash, no peer lists {name_peers_again(peers)} any more."
             for scene in self._reactions.copied(tick + 1, removed + AFTERMATH_TICKS):
-                is_told = is_main or scene.tick < removed
-                note = scene.note if is_told else f"{unlisted} {scene.note}"
-                yield scene._replace(note=note, weight=2 if is_main else weight)
+                is_explained = is_main or scene.tick < removed
+                note = scene.note if is_explained else f"{unlisted} {scene.note}"
+                yield scene._replace(note=note, weight=NORMAL if is_main else weight)
 
     def _relisted(self, change: GroupChange) -> Iterator[Scene]:
         """Yield a scene if a crashed peer is added to a member list again, once per story."""
@@ -103,11 +117,13 @@ class PeerScenes:
         tick, observer, member, removed = found[0]
         title = f"Peer {observer} adds peer {member} again, although that peer is down."
         note = f"It had removed peer {member} at tick {removed}."
-        if later := [one.tick for one in found[1:] if one.member == member]:
+        if later := [relisting.tick for relisting in found[1:] if relisting.member == member]:
             times = count(len(later), "more time")
             note += f" Peer {member} returns to a list {times}, last at tick {later[-1]}."
         shown, chapter = highlight_peers((observer, member)), chapter_title(change)
-        yield Scene(removed, tick + 1, title, note, 3, "", shown, part_of=chapter, is_wrong=True)
+        yield Scene(
+            removed, tick + 1, title, note, MAJOR, "", shown, part_of=chapter, is_wrong=True
+        )
 
     def left(self, change: GroupChange) -> Iterator[Scene]:
         """Yield the scenes of peers that leave, and of any copies that are made as a result."""
@@ -119,9 +135,9 @@ class PeerScenes:
         if removed:
             note = f"{ticks_after(tick, removed)} later no peer lists {pronoun(peers)} any more."
         was_holder = bool({*peers} & self._story.values(tick).keys())
-        weight = 2 if was_holder or self._story.is_new("left") else 0
+        weight = NORMAL if was_holder or self._story.is_new("left") else OMITTED
         if self._ends_group(change):
-            note, weight = _NOBODY, 3
+            note, weight = _NOBODY, MAJOR
         chapter, highlights = f"Leave of {short_list(peers)}", self._story.highlights(peers)
         end = removed or tick + 1
         yield Scene(tick, end, title, note, weight, chapter, highlights, change=change)
@@ -135,7 +151,7 @@ class PeerScenes:
             memory = "what was on disk" if change.with_disk else "an empty memory"
             does = f"{verb(len(peers), 'comes', 'come')} back with {memory}"
         next_change = min(
-            (one.tick for one in self._run.changes if one.tick > tick), default=self._run.tick
+            (later.tick for later in self._run.changes if later.tick > tick), default=self._run.tick
         )
         known = self._known_since(change)
         if known and known > next_change:
@@ -153,7 +169,7 @@ class PeerScenes:
         # A copy that a user's node restores from disk in this tick did not come from another peer.
         since = tick + 1 if restored and not self._run.offered.has_versions else tick
         copied = [*self._reactions.copied(since, min(next_change, tick + AFTERMATH_TICKS))]
-        weight = 2 if story.is_new(change.what) or copied or restored else 0
+        weight = NORMAL if story.is_new(change.what) or copied or restored else OMITTED
         chapter = f"{'Return' if change.what == 'returned' else 'Join'} of {short_list(peers)}"
         title = f"{capitalize(name_peers(peers))} {does}."
         highlights = story.highlights(peers)
@@ -179,9 +195,9 @@ class PeerScenes:
     def _was_always_listed(self, peer: int, time: int) -> bool:
         """Return whether all other members kept listing `peer` from its last crash until `time`."""
         crashes = [
-            one.tick
-            for one in self._run.changes
-            if one.what == "crashed" and peer in one.peers and one.tick < time
+            change.tick
+            for change in self._run.changes
+            if change.what == "crashed" and peer in change.peers and change.tick < time
         ]
         since = max(crashes, default=time)
         known = [
@@ -191,7 +207,11 @@ class PeerScenes:
         ]
         # At least one member must have stayed up. A member that was down has removed nobody, but
         # has not listed the peer either.
-        stops = (one for one in self._run.changes if one.what in ("crashed", "left"))
-        stopped = {other for one in stops if since <= one.tick <= time for other in one.peers}
+        stops = (stop for stop in self._run.changes if stop.what in ("crashed", "left"))
+        stopped = {other for stop in stops if since <= stop.tick <= time for other in stop.peers}
         stayed = {*self._run.members(since)} - stopped
-        return since < time and bool(stayed) and all(one.listed == one.others for one in known)
+        return (
+            since < time
+            and bool(stayed)
+            and all(counts.listed == counts.others for counts in known)
+        )

@@ -16,7 +16,13 @@ from ringscope.phrasing import (
     verb,
 )
 from ringscope.teaching.story.facts import GroupChange, ListingCounts
-from ringscope.teaching.story.scene import AFTERMATH_TICKS, Scene, StoryContext, highlight_peers
+from ringscope.teaching.story.scene import (
+    AFTERMATH_TICKS,
+    MAJOR,
+    Scene,
+    StoryContext,
+    highlight_peers,
+)
 
 #: The maximum number of peers that a chapter title lists.
 _MAX_IN_TITLE = 3
@@ -62,10 +68,10 @@ class Reactions:
     def end_of(self, change: GroupChange) -> int:
         """Return the tick of the next change to the same peers or fault, or the end of the run."""
         ends = [
-            one.tick
-            for one in self._run.changes
-            if one.tick > change.tick
-            and ({*one.peers} & {*change.peers} or (change.fault and one.fault == change.fault))
+            later.tick
+            for later in self._run.changes
+            if later.tick > change.tick
+            and ({*later.peers} & {*change.peers} or (change.fault and later.fault == change.fault))
         ]
         return min(ends, default=self._run.tick)
 
@@ -89,13 +95,13 @@ class Reactions:
         others = counts[0].others
         all_ = {1: "the only other one suspects", 2: "both others suspect"}
         suspect = all_.get(others, f"all {number_word(others)} others suspect")
-        if any(one.suspected < others for one in counts):
-            some = (
+        if any(entry.suspected < others for entry in counts):
+            how_many = (
                 f"{number_word(counts[0].suspected)} of {number_word(others)}"
                 if len(counts) == 1
                 else "most"
             )
-            suspect = f"{some} others suspect"
+            suspect = f"{how_many} others suspect"
         peers = name_peers_again(change.peers)
         if change.fault:
             title = f"{capitalize(suspect)} {peers}, although {_alive(change.peers)}."
@@ -110,7 +116,7 @@ class Reactions:
         )
         shown = highlight_peers(change.peers)
         note += self.explain_suspicion()
-        return Scene(first - 1, time, title, note, 3, "", shown, part_of=chapter_title(change))
+        return Scene(first - 1, time, title, note, MAJOR, "", shown, part_of=chapter_title(change))
 
     def explain_suspicion(self) -> str:
         """Return a sentence, with a leading space, that explains the suspicion timeout `T_FAIL`.
@@ -142,7 +148,9 @@ class Reactions:
                 note = f"So {quote_names(key)} now belongs to {peer_list(sorted(replicas))}."
                 shown = (*replicas, *shown)
         highlights = self._story.highlights(shown)
-        return Scene(time - 3, time, title, note, 3, "", highlights, part_of=chapter_title(change))
+        return Scene(
+            time - 3, time, title, note, MAJOR, "", highlights, part_of=chapter_title(change)
+        )
 
     def copied(self, since: int, until: int) -> Iterator[Scene]:
         """Yield a scene if stabilisation copied the story's key after `since`, up to `until`.

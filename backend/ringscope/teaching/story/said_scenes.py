@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from ringscope.events import NodeSaid
 from ringscope.history.node_output import quote
 from ringscope.teaching.story.client_scenes import describe_request
-from ringscope.teaching.story.scene import Scene, StoryContext, highlight_peers
+from ringscope.teaching.story.scene import MAJOR, Scene, StoryContext, highlight_peers
 
 #: The maximum number of these scenes in a story.
 _MAX_SCENES = 12
@@ -32,21 +32,23 @@ def said_scenes(story: StoryContext) -> Iterator[Scene]:
     changes = [change.tick for change in story.run.changes]
     # The key is the sentence's form and the number of group changes before it.
     groups: dict[tuple[str, int], list[NodeSaid]] = {}
-    for one in story.run.nodes.said:
-        group = groups.setdefault((_form(one), bisect_right(changes, one.tick)), [])
-        if not group or one.tick - group[0].tick < _TOGETHER_TICKS:
-            group.append(one)
+    for said in story.run.nodes.said:
+        group = groups.setdefault((_form(said), bisect_right(changes, said.tick)), [])
+        if not group or said.tick - group[0].tick < _TOGETHER_TICKS:
+            group.append(said)
     firsts = {form: (form, period) for form, period in reversed(groups)}
     chosen = sorted(groups, key=lambda key: firsts[key[0]] != key)[:_MAX_SCENES]
-    told: set[int] = set()
+    introduced: set[int] = set()
     for group in (group for key, group in groups.items() if key in chosen):
         tick = group[0].tick
         waiting = [o for o in story.operations if o.started <= tick < (o.ended or story.run.tick)]
         # An operation's own scene comes only when it ends, after the peers' sentences about it. So
         # we introduce the request here.
-        news = [one for one in waiting if one.transaction not in told][-1:]
-        told.update(one.transaction for one in waiting)
-        yield _scene(group, [f"A client {describe_request(one)}." for one in news])
+        to_introduce = [op for op in waiting if op.transaction not in introduced][-1:]
+        introduced.update(operation.transaction for operation in waiting)
+        yield _scene(
+            group, [f"A client {describe_request(operation)}." for operation in to_introduce]
+        )
 
 
 def _form(said: NodeSaid) -> str:
@@ -55,13 +57,13 @@ def _form(said: NodeSaid) -> str:
 
 def _scene(group: Sequence[NodeSaid], notes: Sequence[str]) -> Scene:
     by_text: dict[str, set[int]] = defaultdict(set)
-    for one in group:
-        by_text[one.text].add(one.peer)
+    for said in group:
+        by_text[said.text].add(said.peer)
     title, *others = (_plain(quote(sorted(peers), f"“{text}”")) for text, peers in by_text.items())
     note = " ".join([*notes, *others[:_MAX_QUOTED]])
     since, time = max(0, group[0].tick + 1 - _LEAD_IN), group[-1].tick + 1
-    speakers = highlight_peers(sorted({one.peer for one in group}))
-    return Scene(since, time, title, note, 3, "", speakers, is_said=True)
+    speakers = highlight_peers(sorted({said.peer for said in group}))
+    return Scene(since, time, title, note, MAJOR, "", speakers, is_said=True)
 
 
 def _plain(text: str) -> str:

@@ -18,6 +18,9 @@ from ringscope.teaching.story.facts import GroupChange, StoredCopy, StoryFacts
 _CROWD = 8
 #: Copies that are made within this many ticks after a change count as its consequence.
 AFTERMATH_TICKS = 20
+#: The weights of scenes. An `OMITTED` scene is never shown, and a `MAJOR` one always is. `NORMAL`
+#: is mainly for scenes about the story's key, and `MINOR` is for all others.
+OMITTED, MINOR, NORMAL, MAJOR = 0, 1, 2, 3
 
 #: The things that the page highlights in a scene, such as `("peer", 3)`.
 Highlights = tuple[tuple[str, object], ...]
@@ -47,7 +50,7 @@ class Scene(NamedTuple):
     tick: int
     title: str
     note: str = ""
-    weight: int = 2
+    weight: int = NORMAL
     chapter: str = ""
     highlights: Highlights = ()
     operations: tuple[OperationView, ...] = ()
@@ -95,7 +98,7 @@ class StoryContext:
         starts: dict[int, list[OperationView]] = defaultdict(list)
         for operation in self.operations:
             starts[operation.started].append(operation)
-        self.crowds = {tick: some for tick, some in sorted(starts.items()) if len(some) > _CROWD}
+        self.crowds = {tick: batch for tick, batch in sorted(starts.items()) if len(batch) > _CROWD}
         self.key = self._choose_key()
         self.key_history = run.copies_over_time(self.key)
         self._topics: set[str] = set()
@@ -108,7 +111,11 @@ class StoryContext:
         changed, then a key that was updated or deleted.
         """
         if self.wrong:
-            return next(one.key for one in self.operations if one.transaction in self.wrong)
+            return next(
+                operation.key
+                for operation in self.operations
+                if operation.transaction in self.wrong
+            )
         score: Counter[str] = Counter()
         for operation in self.operations:
             if operation.started not in self.crowds:
@@ -117,10 +124,10 @@ class StoryContext:
             return score.most_common(1)[0][0]
         crashed = {peer for change in self.run.changes for peer in change.peers}
         candidates = [
-            *(one for one in self.operations if one.outcome == "timeout" and one.answers),
-            *(one for one in self.operations if one.outcome == "timeout"),
-            *(one for one in self.operations if crashed & {*one.replicas}),
-            *(one for one in self.operations if _changes_old_key(one)),
+            *(op for op in self.operations if op.outcome == "timeout" and op.answers),
+            *(op for op in self.operations if op.outcome == "timeout"),
+            *(op for op in self.operations if crashed & {*op.replicas}),
+            *(op for op in self.operations if _changes_old_key(op)),
             *self.operations,
         ]
         return candidates[0].key if candidates else ""

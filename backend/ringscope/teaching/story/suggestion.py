@@ -25,7 +25,9 @@ def _turning_point(story: StoryContext, scenes: Sequence[Scene]) -> Scene:
     If there is no such fault, use the first fault. In a run without faults, use the scene of the
     first operation, or else the first scene.
     """
-    faults = [one.tick for one in story.run.changes if one.what in ("crashed", "left", "began")]
+    faults = [
+        change.tick for change in story.run.changes if change.what in ("crashed", "left", "began")
+    ]
     if not faults:
         return next((scene for scene in scenes if scene.operations), scenes[0])
     suffers = next((scene.tick for scene in scenes if _client_suffers(scene)), 0)
@@ -34,7 +36,7 @@ def _turning_point(story: StoryContext, scenes: Sequence[Scene]) -> Scene:
 
 
 def _client_suffers(scene: Scene) -> bool:
-    return scene.is_wrong or any(one.outcome in ("timeout", "lost") for one in scene.operations)
+    return scene.is_wrong or any(op.outcome in ("timeout", "lost") for op in scene.operations)
 
 
 def _actions(story: StoryContext, time: int) -> tuple[str, ...]:

@@ -6,7 +6,7 @@ from itertools import groupby
 from ringscope.history.properties import PropertyChange
 from ringscope.phrasing import name_peers, verb
 from ringscope.teaching.story.facts import StoryFacts
-from ringscope.teaching.story.scene import Scene, StoryContext, highlight_peers
+from ringscope.teaching.story.scene import MAJOR, Scene, StoryContext, highlight_peers
 
 #: A wait gets a scene if it lasts at least this many ticks, or until the end of the run.
 _LASTING_TICKS = 20
@@ -21,13 +21,13 @@ def wait_scenes(story: StoryContext) -> Iterator[Scene]:
     changes = _progress(run)
     for change, after in zip(changes, [*changes[1:], None], strict=False):
         if change.cures and (after is None or after.tick - change.tick >= _LASTING_TICKS):
-            cure = change.cures[0].lines
-            yield Scene(change.tick, change.tick, change.brief, change.advice, 3, suggest=cure)
-    for tick, forgotten in groupby(run.forgotten, key=lambda one: one[0]):
+            fix = change.cures[0].lines
+            yield Scene(change.tick, change.tick, change.brief, change.advice, MAJOR, suggest=fix)
+    for tick, forgotten in groupby(run.forgotten, key=lambda entry: entry[0]):
         peers = [peer for _, peer in forgotten]
         title = f"A person tells the store to go on without {name_peers(peers)}."
         note = f"The writes that only {verb(len(peers), 'it has', 'they have')} are lost."
-        yield Scene(tick, tick + 1, title, note, 3, highlights=highlight_peers(peers))
+        yield Scene(tick, tick + 1, title, note, MAJOR, highlights=highlight_peers(peers))
 
 
 def last_wait(run: StoryFacts) -> str:
@@ -35,10 +35,11 @@ def last_wait(run: StoryFacts) -> str:
 
     Returns "" if the store is not waiting.
     """
-    return "".join(f"{one.brief} {one.advice}" for one in _progress(run)[-1:] if one.cures)
+    return "".join(
+        f"{change.brief} {change.advice}" for change in _progress(run)[-1:] if change.cures
+    )
 
 
 def _progress(run: StoryFacts) -> list[PropertyChange]:
-    return (
-        [one for one in run.properties.changes if one.name == "progress"] if run.properties else []
-    )
+    changes = run.properties.changes if run.properties else []
+    return [change for change in changes if change.name == "progress"]

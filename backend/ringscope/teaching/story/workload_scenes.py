@@ -6,7 +6,7 @@ from ringscope.history.operations import OperationView
 from ringscope.history.properties.answers import AnswerTracker
 from ringscope.phrasing import capitalize, quote_names
 from ringscope.teaching.story.client_scenes import ClientScenes, describe_request
-from ringscope.teaching.story.scene import Scene
+from ringscope.teaching.story.scene import MINOR, NORMAL, Scene
 from ringscope.workloads.answers import shown_answer
 
 #: At most this many unanswered requests get a scene. The closing scene counts all of them.
@@ -19,17 +19,20 @@ class WorkloadScenes(ClientScenes):
     def scenes(self) -> Iterator[Scene]:
         """Yield the scenes in the order of the operations."""
         story, unanswered = self._story, 0
-        told: set[tuple[str, str | None, str | None]] = set()
-        for one in filter(story.is_followed, story.operations):
-            if one.outcome in ("success", "failure"):
-                result = one.kind, one.outcome, one.value
-                title = f"A client {describe_request(one)}. {_describe_answer(one)}"
-                weight = 1 if result in told else 2
-                span, shown = (one.started + 1, (one.ended or 0) + 1), story.highlights()
-                told.add(result)
-                yield Scene(*span, title, "", weight, "", shown, (one,), True)
-            elif one.outcome and (unanswered := unanswered + 1) <= _MAX_UNANSWERED:
-                yield from self._unsuccessful(one, is_repeated=False)
+        seen: set[tuple[str, str | None, str | None]] = set()
+        for operation in filter(story.is_followed, story.operations):
+            if operation.outcome in ("success", "failure"):
+                result = operation.kind, operation.outcome, operation.value
+                title = f"A client {describe_request(operation)}. {_describe_answer(operation)}"
+                weight = MINOR if result in seen else NORMAL
+                span, shown = (
+                    (operation.started + 1, (operation.ended or 0) + 1),
+                    story.highlights(),
+                )
+                seen.add(result)
+                yield Scene(*span, title, "", weight, "", shown, (operation,), reveals_outcome=True)
+            elif operation.outcome and (unanswered := unanswered + 1) <= _MAX_UNANSWERED:
+                yield from self._unsuccessful(operation, is_repeated=False)
 
 
 def describe_mistakes(
@@ -37,10 +40,10 @@ def describe_mistakes(
 ) -> dict[int, str]:
     """Return a description of each answer that the workload forbids, by transaction number."""
     found = {}
-    for one in operations:
-        if mistake := answers.objects[one.key].mistakes.get(one.transaction):
+    for operation in operations:
+        if mistake := answers.objects[operation.key].mistakes.get(operation.transaction):
             reason = capitalize(mistake.reason)
-            found[one.transaction] = f"{_describe_answer(one)} That is wrong. {reason}"
+            found[operation.transaction] = f"{_describe_answer(operation)} That is wrong. {reason}"
     return found
 
 

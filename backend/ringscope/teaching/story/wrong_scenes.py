@@ -13,7 +13,7 @@ from ringscope.history.properties.single_copy import Call
 from ringscope.history.properties.wrong_answers import check_answers
 from ringscope.phrasing import capitalize, count, escape_undecoded, pluralize, quote_names
 from ringscope.teaching.story.client_scenes import describe_request
-from ringscope.teaching.story.scene import Scene, StoryContext
+from ringscope.teaching.story.scene import MAJOR, Scene, StoryContext
 
 #: The first this many wrong answers get a scene, as do all that cost points. The closing scene
 #: counts all wrong answers.
@@ -23,13 +23,13 @@ _MAX_TOLD = 3
 def find_wrong_answers(operations: Iterable[OperationView]) -> dict[int, str]:
     """Return a description of each answer that contradicts other answers, by transaction number."""
     calls: dict[str, list[Call]] = defaultdict(list)
-    for one in operations:
-        request = one.transaction, one.coordinator, one.kind, one.value
-        calls[one.key].append(Call(*request, one.started, one.ended, one.outcome, one.operands))
+    for op in operations:
+        request = op.transaction, op.coordinator, op.kind, op.value
+        calls[op.key].append(Call(*request, op.started, op.ended, op.outcome, op.operands))
     return {
         transaction: f"{_describe_answer(wrong.call)} {wrong.describe('`')}"
-        for some in calls.values()
-        for transaction, wrong in check_answers(some).wrong.items()
+        for key_calls in calls.values()
+        for transaction, wrong in check_answers(key_calls).wrong.items()
     }
 
 
@@ -49,22 +49,24 @@ def find_mistakes(operations: Sequence[OperationView]) -> dict[int, str]:
     """
     # In a log, a timeout looks like a failure, so treat failures as timeouts. Skip keys that are
     # created more than once, because the course lets a create overwrite a key.
-    created = Counter(one.key for one in operations if not OPERATIONS[one.kind].needs_key)
+    created = Counter(op.key for op in operations if not OPERATIONS[op.kind].needs_key)
     found = find_wrong_answers(
-        replace(one, outcome="timeout") if one.outcome == "failure" else one
-        for one in operations
-        if created[one.key] <= 1
+        replace(op, outcome="timeout") if op.outcome == "failure" else op
+        for op in operations
+        if created[op.key] <= 1
     )
-    for one in operations:
+    for operation in operations:
         # A reply takes a tick to arrive, so a reply in the last tick cannot have prevented a
         # failure. It does count for a success, because a program may handle its own reply at once.
-        last = (one.ended or 0) - (one.outcome == "failure")
-        yes = len({answer.peer for answer in one.answers if answer.ok and answer.tick <= last})
+        last = (operation.ended or 0) - (operation.outcome == "failure")
+        yes = len(
+            {answer.peer for answer in operation.answers if answer.ok and answer.tick <= last}
+        )
         said = f"{count(yes, 'replica')} said yes, yet the client was told"
-        if one.outcome == "failure" and yes >= one.quorum:
-            found[one.transaction] = f"{capitalize(said)} no."
-        elif one.outcome == "success" and one.answers and yes < one.quorum:
-            found[one.transaction] = f"{f'Only {said}' if yes else capitalize(said)} yes."
+        if operation.outcome == "failure" and yes >= operation.quorum:
+            found[operation.transaction] = f"{capitalize(said)} no."
+        elif operation.outcome == "success" and operation.answers and yes < operation.quorum:
+            found[operation.transaction] = f"{f'Only {said}' if yes else capitalize(said)} yes."
     return found
 
 
@@ -78,20 +80,22 @@ def with_wrong_scenes(
     for scene in scenes:
         if len(scene.operations) != 1 or scene.operations[0].transaction not in story.wrong:
             yield scene
-    wrong = [one for one in story.operations if one.transaction in story.wrong]
+    wrong = [operation for operation in story.operations if operation.transaction in story.wrong]
     if not wrong:
         yield from _violation(story)
-    costs: dict[OperationView, list[Check]] = {one: [] for one in wrong[:_MAX_TOLD]}
+    costs: dict[OperationView, list[Check]] = {operation: [] for operation in wrong[:_MAX_TOLD]}
     for check in (check for check in checks if check.passed is False):
-        if operation := next((one for one in wrong if _is_about(check, one)), None):
+        if operation := next((op for op in wrong if _is_about(check, op)), None):
             costs.setdefault(operation, []).append(check)
         else:
             yield _lost_check(check, story.run.tick)
-    for one, lost in costs.items():
-        title = f"A client {describe_request(one)}. {story.wrong[one.transaction]}"
+    for op, lost in costs.items():
+        title = f"A client {describe_request(op)}. {story.wrong[op.transaction]}"
         note = f"{_describe_cost(lost)} {escape_undecoded(lost[0].reason)}" if lost else ""
-        start, end, key = one.started + 1, (one.ended or 0) + 1, (("key", one.key),)
-        yield Scene(start, end, title, note, 3, "", key, (one,), True, is_wrong=True)
+        start, end, key = op.started + 1, (op.ended or 0) + 1, (("key", op.key),)
+        yield Scene(
+            start, end, title, note, MAJOR, "", key, (op,), reveals_outcome=True, is_wrong=True
+        )
 
 
 def _violation(story: StoryContext) -> Iterator[Scene]:
@@ -113,7 +117,7 @@ def _violation(story: StoryContext) -> Iterator[Scene]:
         elif story.run.offered.needs_calm:
             note += f" {first.text}"
         time, shown = min(first.tick, story.run.tick - 1), (("key", first.key),) if key else ()
-        yield Scene(time, time, title, note, 3, "", shown, is_wrong=True, violates=first.name)
+        yield Scene(time, time, title, note, MAJOR, "", shown, is_wrong=True, violates=first.name)
 
 
 def _is_about(check: Check, operation: OperationView) -> bool:
@@ -129,8 +133,8 @@ def _lost_check(check: Check, end: int) -> Scene:
     title = f"The log fails the check “{check.title}”. {_describe_cost([check])}"
     why = check.explanation
     note = why.causes[0] if why and why.specific else check.reason
-    return Scene(time, time, title, escape_undecoded(note), 3, is_wrong=True)
+    return Scene(time, time, title, escape_undecoded(note), MAJOR, is_wrong=True)
 
 
 def _describe_cost(checks: Iterable[Check]) -> str:
-    return f"This costs {pluralize(sum(one.max - one.points for one in checks), 'point')}."
+    return f"This costs {pluralize(sum(check.max - check.points for check in checks), 'point')}."
