@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The arrows by which the looks of a node point from one peer at others. */
+  /** Draws the dashed arrows between peers that a user's node requests in its `_look_` method. */
   import type { PeerAppearance } from "../run/peers";
   import { along, bend, type Point, type RingGeometry, type RingNode } from "./ringLayout";
 

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** One entry of a node's list. */
+  /** One box in the `Cells` table. It shows one item of a list that a user's node keeps, such as a log entry. */
   import { namedColor } from "../ui/hues";
   import type { CellView } from "../wire";
 

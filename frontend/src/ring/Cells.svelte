@@ -1,5 +1,9 @@
 <script lang="ts">
-  /** The cells of all peers in one table, so that their rows can be compared. If it is too wide, its end is in sight. */
+  /**
+   * Shows a list that each peer keeps, such as a replicated log, as a table with one row per peer.
+   *
+   * A table that is too wide starts scrolled to its right end.
+   */
   import { type CellTable } from "../run/node";
   import type { PeerAppearance } from "../run/peers";
   import { MAX_CELLS } from "../wire";
@@ -12,7 +16,7 @@
     selected = null,
   }: { table: CellTable; appearances: readonly PeerAppearance[]; selected?: number | null } = $props();
 
-  /** A list that is shorter is drawn with room to grow. */
+  /** A table with fewer numbered columns is padded with empty columns. */
   const MIN_COLUMNS = 4;
   const columns = $derived.by(() => {
     const known = table.columns.slice(-MAX_CELLS);
@@ -83,7 +87,7 @@
     max-height: 100%;
     margin: 0;
   }
-  /* As wide as the table, and no wider. */
+  /* The zero width keeps a long caption from widening the figure beyond the table. */
   figcaption {
     width: 0;
     min-width: max(100%, var(--caption, 11em));

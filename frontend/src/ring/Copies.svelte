@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The followed key: its place, the value of each copy beside its peer, and a repair on its way. */
+  /** Draws the followed key on the ring: its position, the value that each peer holds, and any repairs in flight. */
   import { clip } from "../run/attributes";
   import type { Copy, FollowedKey } from "../run/followedKey";
   import { connectorPath } from "./connectors";
@@ -15,11 +15,11 @@
     obstacles,
   }: {
     followed: FollowedKey;
-    /** Of the key on the ring; null: it has none. */
+    /** Where to mark the key on the ring, or null if the key has no position. */
     place: (Point & { readonly angle: number }) | null;
     nodes: readonly RingNode[];
     frame: RingGeometry;
-    /** What the tags should not hide. */
+    /** Areas of the picture that the tags with the values should not cover. */
     obstacles: readonly Box[];
   } = $props();
 
@@ -37,7 +37,7 @@
       : clip(value ?? "", letters);
   }
 
-  /** One for each replica that is being repaired. Its arrow head is at the start of the line. */
+  /** One arrow per replica that is being repaired. Each line starts at that replica, where the arrow head is. */
   const repairs = $derived(
     [...new Map(followed.repairs.map(({ source, target }) => [target, source]))].map(([target, source]) => ({
       target,
@@ -59,7 +59,7 @@
         ...sized(textOf(copy)),
       };
     });
-    // The middle of the ring names the key, too.
+    // The tag with the key's name is optional, because the caption in the middle of the ring also shows the name.
     const name = place
       ? [{ ...place, r: 0.7 * em, kind: "name", peer: 0, isOptional: true, ...sized(clip(followed.key, letters), 0.1) }]
       : [];

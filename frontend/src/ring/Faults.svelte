@@ -1,5 +1,10 @@
 <script lang="ts">
-  /** Active faults on the ring: chords for links, tears between the sides of a split, badges in a corner. */
+  /**
+   * Draws the active faults on the ring.
+   *
+   * A faulty link is a line between two peers, and a network partition is a zigzag line. A fault that affects too many
+   * links, or no particular peer, is a badge in the bottom right corner.
+   */
   import type { FaultView } from "../wire";
   import { iconColor, iconPath } from "../ui/faultIcons";
   import { type Badge, type FaultDrawing, zigzag } from "./faultShapes";
@@ -14,12 +19,12 @@
     pointed,
   }: {
     drawing: FaultDrawing;
-    /** Positions at which the circle is torn, from 0 to 1. */
+    /** Ring positions, from 0 to 1, at which a zigzag line separates the sides of a partition. */
     tears: readonly number[];
     faults: readonly FaultView[];
     nodes: readonly RingNode[];
     frame: RingGeometry;
-    /** Timeline line of the fault under the pointer. */
+    /** The scenario line of the fault that the mouse points at, or null. */
     pointed: string | null;
   } = $props();
 

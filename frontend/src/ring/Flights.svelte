@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Canvas below the ring that animates the messages of a tick. */
+  /** Animates the messages of one tick on a canvas behind the ring. */
   import { untrack } from "svelte";
   import { colours, reducedMotion } from "../ui/theme.svelte";
   import type { MessageView, NodeInfo } from "../wire";
@@ -20,16 +20,16 @@
     nodes: readonly RingNode[];
     messages: MessageView;
     node: NodeInfo | null;
-    /** Tick of `messages`. */
+    /** The tick in which `messages` were sent. */
     tick: number;
-    /** Without text. */
+    /** Whether to hide the note "1 of N messages drawn". */
     plain: boolean;
-    /** false: only the messages of the store or the node are drawn. */
+    /** Whether to draw gossip in addition to the messages of the store or of the user's node. */
     hasGossip: boolean;
     flights: readonly Flight[];
   } = $props();
 
-  /** Milliseconds per snapshot below which gossip is drawn as static lines. */
+  /** If snapshots arrive within this many milliseconds of each other, gossip is drawn as lines without moving dots. */
   const MIN_ANIMATED = 140;
   let canvas: HTMLCanvasElement | undefined = $state();
   let earlier: Flight[] = [];
@@ -63,10 +63,11 @@
   function show(shown: MessageView, of: number, where: readonly RingNode[], around: RingGeometry) {
     const now = performance.now();
     if (of !== seenTick) {
+      // This is a moving average of the milliseconds between snapshots.
       interval = interval * 0.6 + Math.min(800, now - seenAt) * 0.4;
       seenTick = of;
       seenAt = now;
-      // The store's messages are rare: finish their animation even when snapshots follow fast.
+      // The store's messages are rare, so their animation continues even if the next snapshot has arrived.
       earlier = flights.filter((f) => f.role !== "gossip" && now < f.start + f.duration).slice(-200);
     }
     const lasts = Math.max(320, Math.min(700, interval * 0.95));

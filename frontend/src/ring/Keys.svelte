@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** All keys as strokes inside the ring, and the range of one peer. */
+  /** Draws each key as a short stroke inside the ring, and highlights the key range that one peer owns. */
   import type { FollowedKey } from "../run/followedKey";
   import { lacksCopy } from "../run/peers";
   import { arrowStep } from "../ui/keyboard";
@@ -22,23 +22,23 @@
     frame: RingGeometry;
     nodes: readonly RingNode[];
     places: Snapshot["places"];
-    /** Peers that own a range. */
+    /** The peers that own a range of the ring. */
     owners: ReadonlySet<number>;
     keys: readonly KeyView[];
-    /** Whether the copies are known; a log does not contain them. */
+    /** Whether we know which peers hold copies. A run that is replayed from a log lacks this information. */
     copies: boolean;
     selected: KeyView | null;
     followed: FollowedKey | null;
-    /** See `shiftedLike`. */
+    /** Maps the true angle of a key to the angle at which it is drawn. See `shiftedLike`. */
     shifted: (angle: number) => number;
-    /** Peer whose range is highlighted. */
+    /** The peer whose range is highlighted, or null. */
     owner: number | null;
     onselect: (key: string) => void;
   } = $props();
 
   const width = $derived(frame.em * 0.45);
 
-  /** Needed only for the range of a peer, or with virtual nodes. */
+  /** All ring positions of the `owners`, in clockwise order. */
   const clockwise = $derived(
     positionsOf(
       nodes.filter(({ peer }) => owners.has(peer)),
@@ -53,7 +53,10 @@
       )
       .join(""),
   );
-  /** With virtual nodes: the positions of the selected peer, or those that assign the followed key to its replicas. */
+  /**
+   * Dots that mark virtual nodes. They show all positions of `owner`, or without an owner, the position through which
+   * each replica gets the followed key.
+   */
   const dots = $derived.by(() => {
     if (!places?.length) return [];
     const some =
@@ -94,7 +97,7 @@
   {#if selected}<path class="key chosen" d={strokes([selected], width)} />{/if}
   {#each dots as { x, y }, i (i)}<circle class="dot" cx={x} cy={y} r={0.7 * width} />{/each}
   {#if keys.length}
-    <!-- All keys are one tab stop; the arrow keys move along the rim. -->
+    <!-- All keys share one tab stop. The arrow keys select the next or previous key on the ring. -->
     <circle
       class="walk"
       cx={frame.cx}

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Arrows between peers with a text each: the path of a request, or the pointers of a peer. */
+  /** Draws labelled arrows between peers, either for the path of a request or for the pointers of one peer. */
   import type { Link } from "./connectors";
   import { MAX_HIGHLIGHTED, type RingGeometry } from "./ringLayout";
   import { type Box, sharedArea } from "./tags";
@@ -7,11 +7,11 @@
 
   let { links, frame, kind }: { links: readonly Link[]; frame: RingGeometry; kind: "path" | "pointers" } = $props();
 
-  /** The large letters of a story would hide the arrows. */
+  /** The font size of the labels, in pixels. It is capped because the large text of a story would hide the arrows. */
   const em = $derived(Math.min(frame.em, Math.max(MIN_TEXT, frame.radius / 15)));
-  /** On a long path, the texts would hide the arrows. */
+  /** Only every n-th arrow gets a label, because on a long path the labels would hide the arrows. */
   const every = $derived(Math.ceil(links.length / MAX_HIGHLIGHTED));
-  /** The shares of a line at which its text may stand, the best first. */
+  /** Possible positions of a label, as fractions of the arrow's length, in order of preference. */
   const SHARES = [0.45, 0.3, 0.6, 0.75, 0.15];
   const plates = $derived.by(() => {
     const placed: (Box & Link)[] = [];

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Symbol of a mark beside a peer. `em`: the size of the ring's text, in pixels. */
+  /** Draws one small round mark with a text or an icon in it. `em` is the ring's font size in pixels. */
   import type { PeerMark } from "./peerMarks";
 
   let { mark, em }: { mark: PeerMark; em: number } = $props();

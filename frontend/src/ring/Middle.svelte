@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The middle of the ring: a caption, and the lines from the coordinator of an operation to its replicas. */
+  /** Draws the caption in the middle of the ring, and the reply lines from an operation's replicas. */
   import type { OperationView } from "../wire";
   import type { Caption } from "./caption";
   import type { ReplyLine } from "./connectors";
@@ -19,7 +19,7 @@
   } = $props();
 
   const em = $derived(frame.em);
-  /** Between the discs of a very small ring, there is room for the main words only. */
+  /** The free width between the discs, in pixels. If it is very small, the caption omits its subject and details. */
   const inside = $derived(2 * (frame.radius - frame.disc));
   const isTight = $derived(inside < 9.5 * em);
   const room = $derived(isTight ? Math.max(6.5 * em, inside) : Math.max(10.5 * em, 1.7 * frame.rim));
@@ -29,7 +29,7 @@
   );
   const caption = $derived(isTight ? { ...whole, subject: "", details: [] } : { ...whole, details });
   const large = $derived(Math.max(1.25 * em, Math.min(2 * em, frame.radius / 7)));
-  /** Heights of the rows, and where the first begins. */
+  /** The height of the row of circles that shows the quorum, in pixels. It is 0 if that row is not drawn. */
   const seatRow = $derived(caption.seats.length && frame.radius > 6.75 * em ? 2.2 * em : 0);
   const top = $derived(-((isTight ? 2.6 : 1.3) * em + 1.3 * large + seatRow + 1.25 * em * caption.details.length) / 2);
   const belowMain = $derived(top + 1.3 * em + 1.3 * large);
@@ -97,7 +97,7 @@
     fill: var(--text);
     font-weight: 600;
     text-anchor: middle;
-    /* Messages pass behind the words. */
+    /* The outline keeps the text legible when messages pass behind it. */
     paint-order: stroke;
     stroke: var(--surface);
     stroke-linejoin: round;
@@ -120,7 +120,7 @@
   .doubtful {
     --tone: var(--suspect-text);
   }
-  /* The answers that made a wrong result are not green either. */
+  /* If the result is wrong, the replies that led to it are red instead of green. */
   .wrong {
     --alive: var(--failed);
   }

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Symbol of a peer. Its shape shows the state, the colour only repeats it. */
+  /** Draws one peer as a disc. The shape alone shows the peer's status, so that nobody has to rely on the colour. */
   import type { PeerAppearance } from "../run/peers";
   import { TURN } from "./ringLayout";
 
@@ -30,12 +30,12 @@
 {/if}
 <g class={appearance.status} class:faint={appearance.isFaded} style:--tint={appearance.tint?.color}>
   {#if appearance.status === "left"}
-    <!-- an open door -->
+    <!-- A peer that has left has a gap in its outline, like an open door. -->
     <circle class="disc" {r} stroke-dasharray="{r * TURN * 0.8} {r * TURN * 0.2}" transform="rotate(36)" />
   {:else}
     <circle class="disc" class:slow {r} />
     {#if slow && appearance.pace}
-      <!-- filled by the share of turns that it takes -->
+      <!-- The filled sector is the fraction of ticks in which the peer takes a turn. -->
       <path
         class="pace"
         d="M0 0V{-r}A{r} {r} 0 0 1 {r * Math.sin(TURN / appearance.pace)} {-r * Math.cos(TURN / appearance.pace)}Z"

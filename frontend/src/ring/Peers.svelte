@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Peers as discs with labels and marks. In large clusters only highlighted peers are discs. */
+  /** Draws the peers as discs with labels and marks. In a large cluster, most peers are only short strokes. */
   import { tick } from "svelte";
   import type { PeerAppearance, Status } from "../run/peers";
   import { address } from "../run/peers";
@@ -29,18 +29,18 @@
     appearances: readonly PeerAppearance[];
     peers: readonly PeerView[];
     marks: ReadonlyMap<number, readonly PeerMark[]>;
-    /** Replica set of the selected key, the primary first. */
+    /** The replicas of the selected key, starting with the primary. */
     ranked: readonly number[];
     selected: number | null;
-    /** Whether a peer is on another side of a split, which has its button. */
+    /** Returns whether a peer is on another side of a partition. Such a peer is a button only in that side's ring. */
     isRemote: (peer: number) => boolean;
-    /** The peers cannot be selected. */
+    /** Whether the ring is only a picture, in which peers cannot be selected. */
     isStill: boolean;
     onselect: (peer: number) => void;
   } = $props();
 
   let group: SVGGElement | undefined = $state();
-  /** All peers are one tab stop: this one. */
+  /** The peer that the Tab key focuses. All peers share one tab stop. */
   let focused = $state(1);
 
   const own = $derived(nodes.filter(({ peer }) => !isRemote(peer)));
@@ -50,7 +50,7 @@
   const em = $derived(frame.em);
 
   const thick = $derived(Math.max(1.5, Math.min(4, (3 * frame.radius) / nodes.length)));
-  /** Paths of the peers that are not discs, by status. */
+  /** One SVG path per status, for the peers that are drawn as strokes instead of discs. */
   const strokes = $derived.by(() => {
     const paths = new Map<Status, string>();
     for (const { isDisc, isAbsent, peer, angle, r } of nodes) {

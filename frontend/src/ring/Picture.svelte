@@ -3,7 +3,7 @@
   import type { Judged } from "../run/results";
   import type { OperationView, PropertyChange, RunInfo, Snapshot } from "../wire";
 
-  /** A run at one snapshot: all that its picture needs. */
+  /** All the data that is needed to draw a run at one tick. */
   export interface Moment extends Judged {
     readonly shown: Snapshot;
     readonly info: RunInfo;
@@ -15,7 +15,7 @@
 </script>
 
 <script lang="ts">
-  /** The picture of a moment: one ring, or during a split one for each side, with a tear between them. */
+  /** Draws a run at one tick as a ring. During a network partition, each side can get a separate ring. */
   import type { ComponentProps } from "svelte";
   import { lastTickOf } from "../routing/routes";
   import { crashedWhileJoining, findDetection, recentlyCrashed } from "../run/detection";
@@ -37,10 +37,10 @@
     ...rest
   }: {
     moment: Moment;
-    /** The key to follow. */
+    /** The key whose position and copies are shown, or null. */
     key?: string | null;
     operation?: OperationView | null;
-    /** The peer whose local view is shown; null: the actual state. */
+    /** The peer whose local view is shown, or null to show the actual state. */
     observer?: number | null;
   } & Pick<
     ComponentProps<typeof Ring>,
@@ -50,13 +50,16 @@
   let [width, height] = $state([0, 0]);
   const { shown, info, operations } = $derived(moment);
   const has = $derived(conceptsOf(info.node));
-  /** Faults, copies and messages belong to the actual state, which no observer knows. */
+  /** Faults, copies and messages are drawn only for the actual state, because a single peer cannot see them. */
   const isActual = $derived(observer === null);
   const faults = $derived(isActual ? shown.faults : []);
   const split = $derived(splitOf(faults, shown.peers.length));
   const followed = $derived(isActual && key !== null ? followKey(key, shown, operations) : null);
 
-  /** Without a key or an operation to show, the picture is about the member lists, unless the nodes label themselves. */
+  /**
+   * How many members have detected a recent crash. This is null if the picture has another subject: a key, an
+   * operation, a partition, an observer's view, or labels set by the user's node.
+   */
   const detection = $derived.by(() => {
     if (!isActual || !has.lists || followed || operation || split || shown.looks.some(({ label }) => label))
       return null;
@@ -64,7 +67,9 @@
     return crashedWhileJoining(crashed, moment.properties) ? null : findDetection(shown, crashed, info);
   });
 
-  /** Where positions have no meaning, the sides move apart on one circle. */
+  /**
+   * If the peers' ring positions have no meaning, a partition is drawn on one circle with the peers grouped by side.
+   */
   const regrouped = $derived(split && !has.positions ? regroup(shown.peers, split) : null);
   const sides = $derived(split && has.positions ? sidesOf(split, shown, shown.peers.length <= LARGE) : [null]);
   const columns = $derived.by(() => {
@@ -82,7 +87,12 @@
     return side ? all.map((one, i) => (side.peers.has(i + 1) ? one : states[i]!)) : all;
   }
 
-  /** Each side keeps showing the last operation that it has served, since the two may contradict each other. */
+  /**
+   * Return the operation to show in the ring of `side`.
+   *
+   * A side that does not coordinate the current operation shows its own last operation on the key since the partition
+   * began. This makes contradicting answers from different sides visible.
+   */
   function operationOn(side: Side | null): OperationView | null {
     if (!isActual) return null;
     if (!side || (operation && side.peers.has(operation.coordinator))) return operation;
@@ -171,7 +181,7 @@
       width 0.5s,
       height 0.5s;
   }
-  /* The tear needs room. */
+  /* Leave space for the zigzag line between the sides. */
   .side[data-side] {
     padding: 0.25rem 0.4375rem;
   }

@@ -4,7 +4,7 @@
   import type { Flight } from "./flights";
   import type { RingGeometry, RingNode, Point } from "./ringLayout";
 
-  /** What is under the pointer. */
+  /** An element of the ring that the mouse can point at. */
   export type RingTarget = { peer: number } | { key: KeyView } | { fault: FaultView } | { flight: Flight };
 
   /** Peers and keys that differ between two runs. */
@@ -13,7 +13,7 @@
     readonly keys: ReadonlySet<string>;
   }
 
-  /** Positions on the ring, for an overlay. */
+  /** The ring's geometry and the positions of its peers, so that an overlay can be placed next to a peer. */
   export interface RingPositions {
     readonly frame: RingGeometry;
     placeOf(peer: number): RingNode | null;
@@ -21,7 +21,12 @@
 </script>
 
 <script lang="ts">
-  /** The ring with peers, keys, messages and faults, for any number of peers. */
+  /**
+   * Draws one ring with its peers, keys, messages and faults.
+   *
+   * This component decides what is shown, computes the layout and handles the mouse. Its child components draw the
+   * layers.
+   */
   import type { Snippet } from "svelte";
   import type { Selection } from "../routing/routes";
   import { describeCopy, type FollowedKey } from "../run/followedKey";
@@ -100,48 +105,48 @@
   }: {
     tick: number;
     peers: readonly PeerView[];
-    /** Appearance of each peer: its actual state, or an observer's local view. */
+    /** How to draw each peer, according to either the actual state or one observer's local view. */
     appearances: readonly PeerAppearance[];
-    /** Positions of each peer, if there are virtual nodes. */
+    /** All ring positions of each peer, if there are virtual nodes. */
     places?: Snapshot["places"];
     keys?: readonly KeyView[];
-    /** Whether the copies are known; a log does not contain them. */
+    /** Whether we know which peers hold copies. A run that is replayed from a log lacks this information. */
     copies?: boolean;
     faults?: readonly FaultView[];
     /** Messages sent in the last tick. */
     messages?: MessageView | null;
-    /** The user's node that sent them. */
+    /** The user's node class that the peers run, or null for the built-in store. */
     node?: NodeInfo | null;
     selected?: Selection | null;
-    /** Operation whose votes are shown. */
+    /** The operation whose coordinator and replies are shown. */
     operation?: OperationView | null;
-    /** The messages of an operation so far. */
+    /** The messages that the operation has caused so far. They are drawn as numbered arrows. */
     path?: readonly Hop[] | undefined;
-    /** Single messages to draw as arrows with a text. */
+    /** Additional messages to draw as labelled arrows. */
     labelled?: readonly Omit<Link, "line">[];
-    /** The words in the middle. */
+    /** The text in the middle of the ring. */
     caption?: Caption | null;
-    /** Peers that do not fade, besides those of the followed key and the operation. */
+    /** Peers to emphasise, in addition to those involved in the followed key or the operation. */
     highlighted?: readonly number[];
-    /** The side of a split to which the ring is confined. */
+    /** The side of a partition that this ring shows, or null to show all peers. */
     side?: Side | null;
-    /** Positions at which the circle is torn, from 0 to 1. */
+    /** Ring positions, from 0 to 1, at which a zigzag line separates the sides of a partition. */
     tears?: readonly number[];
-    /** Only a picture: nothing in it can be selected. */
+    /** Whether the ring is only a picture, in which nothing can be selected. */
     isStill?: boolean;
-    /** `appearances` are what one observer lists. */
+    /** Whether `appearances` show one observer's member list instead of the actual state. */
     isLocalView?: boolean;
     differs?: RingDifferences | null;
     /** Scale factor of text and discs. */
     scale?: number;
-    /** Without the strokes of all keys. */
+    /** Whether to omit the inner circle on which all keys are marked. */
     plain?: boolean;
     followed?: FollowedKey | null;
-    /** null: a click on nothing. */
+    /** Called with the peer or key that the user selects, or with null after a click on the background. */
     onselect?: (what: Selection | null) => void;
-    /** Returns the tooltip of what is under the pointer; null: none. */
+    /** Returns the tooltip for the element under the mouse, or null to use the default tooltip, if there is one. */
     tooltip?: (target: RingTarget) => { title: string; text: string } | null;
-    /** Overlay, in the pixels of the drawing. */
+    /** Content to render on top of the ring, in the same pixel coordinates as the drawing. */
     over?: Snippet<[RingPositions]> | undefined;
   } = $props();
 
@@ -158,7 +163,7 @@
     new Map(operation ? votes(operation).map((vote, i) => [operation.replicas[i]!, vote]) : []),
   );
   const isRemote = (peer: number) => side !== null && !side.peers.has(peer);
-  /** The peers that the picture is about. The others fade, as long as all is well with them. */
+  /** The peers to emphasise. If there are any, the other healthy peers of a small cluster are faded. */
   const involved = $derived(
     new Set([
       ...highlighted,
@@ -180,15 +185,16 @@
     ),
   );
 
-  /** Texts beside peers. */
+  /** The status text to write next to a peer, by peer number. */
   const notes = $derived.by(() => {
-    // A grey disc needs no words. Large clusters omit departed peers too, and all texts if too many peers have one.
+    // A removed peer needs no note, because its grey disc is clear enough. A large cluster also omits the notes of
+    // peers that have left, and omits all notes if there are too many.
     const large = peers.length > LARGE;
     const candidates = appearances.flatMap(({ note, status }, i): [number, string][] =>
       note && status !== "removed" && !(large && status === "left") && !isRemote(i + 1) ? [[i + 1, note]] : [],
     );
     const notes = new Map(large && candidates.length > MAX_HIGHLIGHTED ? [] : candidates);
-    // The value beside a crashed holder needs the room; the arc around its disc tells who suspects it.
+    // Shorten the note of a crashed peer to make space for its value. Its arc still shows how many peers suspect it.
     for (const { peer, state } of followed?.copies ?? [])
       if (state === "gone" && notes.has(peer)) notes.set(peer, "crashed");
     for (const one of large && involved.size <= MAX_HIGHLIGHTED ? involved : [])
@@ -197,7 +203,10 @@
     return notes;
   });
 
-  /** Attributes beside peers: of all if there is room, else of the selected one and of a few with an unusual value. */
+  /**
+   * The attribute lines to write next to a peer, by peer number. With more than `MAX_HIGHLIGHTED` peers, only the
+   * selected peer and a few peers with an unusual value get them.
+   */
   const attributes = $derived.by(() => {
     const all = appearances.flatMap(({ attributes = [] }, i) =>
       attributes.length ? [[i + 1, attributes] as const] : [],
@@ -206,9 +215,12 @@
     const unusual = all.filter(([one]) => appearances[one - 1]!.tint?.isUsual === false);
     return new Map([...(unusual.length > MAX_HIGHLIGHTED ? [] : unusual), ...all.filter(([one]) => one === peer)]);
   });
-  /** The label of a look changes often, and the ring should not grow and shrink with it: the longest so far counts. */
+  /**
+   * The length of the longest label so far, in characters. Labels from a node's `_look_` change often, so we reserve
+   * this much space to keep the ring from growing and shrinking.
+   */
   let longest = 9;
-  /** A longer label gets its room only while it is there. */
+  /** Space for a label with more characters is reserved only while that label is shown. */
   const USUAL_LABEL = 11;
   const hasLooks = $derived(appearances.some(({ hasLook }) => hasLook));
   const characters = $derived.by(() => {
@@ -218,13 +230,13 @@
     return Math.max(longest, now);
   });
 
-  /** Marks at peers: rank in the replica set, votes, faults, differences. */
+  /** The small round marks next to each peer, such as its rank among the replicas, its reply or a fault. */
   const marks = $derived.by(() => {
     const marks = new Map<number, PeerMark[]>();
     const add = (peer: number, mark: PeerMark) => marks.set(peer, [...(marks.get(peer) ?? []), mark]);
     ranked.forEach((peer, i) => add(peer, rankMark(i + 1)));
     if (operation) add(operation.coordinator, CLIENT_MARK);
-    // In a small ring, the arrow from a replica says that it has answered.
+    // A small ring omits the "yes" mark, because the arrow from the replica already shows that it has answered.
     for (const [replica, vote] of votesByPeer) if (vote !== "yes" || frame.hasLabels) add(replica, voteMark(vote));
     for (const fault of faults)
       for (const peer of ON_DISCS.includes(fault.does) ? [] : fault.peers) add(peer, faultMark(fault));
@@ -249,15 +261,23 @@
   const drawing = $derived(layoutFaults(faults, nodes, frame));
   const unshifted = (angle: number) => angle;
   const shifted = $derived(frame.isCrowded ? unshifted : shiftedLike(nodes));
-  /** The peer under the mouse, else the selected one. */
+  /** The peer under the mouse, or else the selected peer. */
   const focal = $derived.by(() => (pointed && "peer" in pointed ? pointed.peer : peer));
-  /** The pointers of all peers at once could not be told apart. In a story, a path has the ring to itself. */
+  /**
+   * The arrows for the pointers of the `focal` peer. The pointers of all peers together would be unreadable. A `plain`
+   * ring, as in a story, hides them while it shows a path.
+   */
   const pointers = $derived.by(() => {
     const named = focal === null || (plain && path.length) ? {} : (appearances[focal - 1]?.pointers ?? {});
     const wanted = Object.entries(named).map(([target, text]) => ({ source: focal!, target: Number(target), text }));
     return links(wanted, nodes, frame, 0);
   });
-  /** A caption would hide what the looks of a node show in a small ring, and a calm one gives way to faulty links. */
+  /**
+   * The caption to draw, or null if it would hide something more important.
+   *
+   * A neutral caption is dropped when faulty links or pointers cross the ring. A small ring whose node has a `_look_`
+   * method usually drops the caption too.
+   */
   const middle = $derived.by(() => {
     if (!caption || (caption.tone === "plain" && !operation && (drawing.chords.length || pointers.length))) return null;
     return !hasLooks || frame.radius > 11 * frame.em || selected !== null || isStill || caption.tone === "wrong"
@@ -278,7 +298,10 @@
       ? markAt(followed.position, nodes, frame, 0.6 * frame.em)
       : null,
   );
-  /** From the key clockwise to its last replica. With virtual nodes a disc is not at the position that counts. */
+  /**
+   * The SVG path of the arc from the followed key clockwise to its last replica. It is empty with virtual nodes,
+   * because a peer's disc then shows only one of its positions.
+   */
   const way = $derived.by(() => {
     if (!place || !followed!.replicas.length || places?.length !== 0) return "";
     const reach = Math.max(...followed!.replicas.map((one) => (nodes[one - 1]!.shown - place.angle + TURN) % TURN));
@@ -293,14 +316,14 @@
     );
     const words = { x: frame.cx, y: frame.cy, width: 10 * frame.em, height: 7 * frame.em };
     const arrows = [...lines, ...hops].flatMap(({ line }) => boxesAlong(line, frame));
-    // A peer that is not well has an arc around its disc.
+    // A peer with any status other than "alive" may have an arc around its disc, which needs more space.
     const rims = discs.map((node) =>
       boxAround(node, node.r + (appearances[node.peer - 1]!.status === "alive" ? 1 : 0.4 * frame.em)),
     );
     return [...rims, ...signs, ...labels.map(boxOfLabel), ...arrows, words];
   });
 
-  /** Return what is under the pointer: an SVG element, else the nearest peer, key or message. */
+  /** Return the element under the mouse, or else a nearby peer, key or message. This also updates `pointer`. */
   function targetAt(event: MouseEvent): typeof pointed {
     const [element, box] = [event.target as Element, (event.currentTarget as Element).getBoundingClientRect()];
     pointer = { x: event.clientX - box.left, y: event.clientY - box.top };
@@ -330,7 +353,12 @@
     return flight && { flight };
   }
 
-  /** A finger leaves as soon as it is lifted. What it has touched keeps its tooltip, unless the touch selects it. */
+  /**
+   * Hide the tooltip when the mouse leaves the ring.
+   *
+   * A touch fires `pointerleave` as soon as the finger is lifted. So its tooltip stays, unless the touch selects a peer
+   * or key.
+   */
   function leave({ pointerType }: PointerEvent) {
     if (pointerType !== "touch" || clickable) pointed = null;
   }
@@ -348,7 +376,7 @@
   const lacksCopies = $derived(hasKeys && copies && keys.some(lacksCopy));
   const entries = $derived.by(() => {
     const allMarks = [...marks.values()].flat();
-    // A small ring has the arrow of an answer, but not its mark.
+    // A small ring draws the arrow of a "yes" reply without its mark, but the legend still needs the entry.
     const answered = lines.filter(({ vote }) => vote === "yes").map(({ vote }) => voteMark(vote));
     return [
       ...peerEntries(side ? drawn.filter((_, i) => !nodes[i]!.isAbsent) : drawn, isLocalView),
@@ -378,7 +406,7 @@
   });
   reportMarksInSight(() => entries);
 
-  /** Return what the legend says about a target, for one that has no tooltip of its own. */
+  /** Return the default tooltip of a target: the description of a fault, or the text of its legend entry. */
   function explain(target: RingTarget | { legend: string }) {
     if ("fault" in target) return { title: target.fault.says, text: target.fault.line };
     const name =

@@ -1,4 +1,4 @@
-/** The words in the middle of the ring: the state of an operation, of the followed key, or of a crash. */
+/** Builds the text in the middle of the ring, which describes an operation, the followed key or a crash. */
 import type { Detection } from "../run/detection";
 import type { FollowedKey } from "../run/followedKey";
 import { failureReason, quorumSoFar, votes } from "../run/history";
@@ -8,16 +8,22 @@ import type { Judged } from "../run/results";
 import type { OperationView } from "../wire";
 import { describePath } from "./connectors";
 
+/** The text in the middle of the ring: a small `subject` line, a large `main` line, and `details` below. */
 export interface Caption {
   readonly subject: string;
   readonly main: string;
   readonly details: readonly string[];
   readonly tone: "plain" | "good" | "doubtful" | "bad" | "wrong";
-  /** One for each answer, and for each that a quorum still needs: the peer that has given it, or null. */
+  /** The circles that show the progress of the quorum. Each is a peer that answered yes, or null if still needed. */
   readonly seats: readonly (number | null)[];
 }
 
-/** `now`: the tick of the picture. An operation that has ended long before, or ends later, says when. */
+/**
+ * Return the caption with an operation's request and its result so far.
+ *
+ * `now` is the tick that the ring shows. If the operation ended much earlier, or ends later, the caption names that
+ * tick.
+ */
 export function operationCaption(
   operation: OperationView,
   judged: Judged,
@@ -27,7 +33,7 @@ export function operationCaption(
   const { transaction, outcome, quorum, replicas, value, ended } = operation;
   const cast = votes(operation);
   const yes = replicas.filter((_, i) => cast[i] === "yes");
-  // The replies to a write's query round are no votes, so empty seats would deny them.
+  // Replies in a write's query round do not count as votes. Empty circles would suggest that nobody had replied.
   const isUncounted = outcome === "timeout" && meaningOf(operation).writes && !yes.length;
   const seats =
     outcome === "failure" || isUncounted
@@ -52,21 +58,23 @@ export function operationCaption(
   }
   const where = [...path, ...(when.length ? when : [`through peer ${operation.coordinator}`])];
   if (outcome === "success") return { ...common, main: `✓ ${result}`, details: where, tone: "good" };
-  // A workload's refusal, such as that of a lock which is taken, is an answer like any other.
+  // In a workload, a refusal such as "the lock is taken" is a normal answer, so it is not shown as an error.
   if (outcome === "failure" && operation.request)
     return { ...common, main: result ?? label, details: where, tone: "plain" };
   const isExpected = judged.expected.has(transaction);
   const isSilent = outcome === "timeout" && !quorum && cast.every((vote) => vote === "waiting");
   const reason = isSilent ? `within ${plural(ended! - operation.started, "tick")}` : failureReason(operation);
   const details = [reason, ...(isExpected ? ["as the test expects"] : []), ...when];
-  // Without an answer, nothing wrong was said to the client. Only a check or a guarantee can make that a failure.
+  // An operation without an answer has given the client nothing wrong, so it is only "doubtful". The exception is a
+  // coordinator that gave up when the test did not expect a failure.
   const tone = endingOf(operation) === "gave-up" && !isExpected ? "bad" : "doubtful";
   return { ...common, main: `✕ ${result}`, details, tone };
 }
 
+/** Return the caption that counts how many members suspect or have removed the crashed peers. */
 export function detectionCaption({ crashed, observers, suspecting, removed, isRemoving }: Detection): Caption {
   const isOne = crashed.length === 1;
-  // Of several crashed peers, a member may have removed some and only suspect the others.
+  // If several peers crashed, a member may have removed some of them and only suspect the others.
   const noticed = isOne ? "suspect it" : isRemoving ? "have noticed all" : "suspect them";
   const [count, ...details] = removed
     ? [removed, `have removed ${isOne ? "it" : "them"}`, ...(suspecting ? [`${suspecting} more ${noticed}`] : [])]
@@ -80,7 +88,11 @@ export function detectionCaption({ crashed, observers, suspecting, removed, isRe
   };
 }
 
-/** A repair is on its way for a tick or two only, so the caption goes on saying what it has changed. */
+/**
+ * Return caption lines that name the new holders of a key and the peers that they replaced, if there are any.
+ *
+ * The repair itself is visible for only a tick or two, so the caption keeps showing its result.
+ */
 function repairedWords({ copies, writtenTo }: FollowedKey): string[] {
   const holders = copies.filter(({ state }) => state === "newest").map(({ peer }) => peer);
   const added = holders.filter((peer) => !writtenTo.includes(peer));
@@ -90,6 +102,7 @@ function repairedWords({ copies, writtenTo }: FollowedKey): string[] {
     : [];
 }
 
+/** Return the caption with the followed key's value and the state of its copies. */
 export function keyCaption(followed: FollowedKey): Caption {
   const { key, fate, value, replicas, copies, repairs } = followed;
   const caption = (tone: Caption["tone"], main: string, ...details: string[]): Caption => ({

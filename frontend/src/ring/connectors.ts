@@ -1,4 +1,4 @@
-/** Lines between peers that leave the center of the ring free. */
+/** Curved arrows between peers. They bend around the center of the ring, so that the caption there stays readable. */
 import { type Vote, votes } from "../run/history";
 import { plural } from "../run/phrasing";
 import { type Hop, MAX_PATH, type OperationView } from "../wire";
@@ -6,14 +6,18 @@ import { along, type RingGeometry, type RingNode, fromMiddle, type Point, polar,
 
 interface Connector {
   readonly path: string;
-  /** Return the point at a share of the line, 0 to 1. */
+  /** Return the point at a fraction of the line, from 0 (start) to 1 (end). */
   at(share: number): Point;
-  /** Return the path of an arrow head at the start. */
+  /** Return the SVG path of an arrow head at the start of the line. */
   head(size: number): string;
 }
 
-/** Return a line from `a`, which has a halo, to `b`, both of radius `r`, at least `clear` away from the center.
- * `isRound`: it bends so far inwards that even one between neighbours can carry a text. */
+/**
+ * Return a curved line from disc `a` to disc `b`. The gap at `a` is larger, to leave space for its halo.
+ *
+ * @param clear The distance in pixels that the line should keep from the center of the ring.
+ * @param isRound Whether to bend the line so far inwards that a label fits on it, even between neighbouring discs.
+ */
 export function connectorPath(
   frame: RingGeometry,
   a: Point & { r: number },
@@ -23,10 +27,10 @@ export function connectorPath(
 ): Connector {
   const [one, other] = [fromMiddle(frame, a).angle, fromMiddle(frame, b).angle];
   const shorter = ((other - one + 1.5 * TURN) % TURN) - TURN / 2;
-  // A hop of a little more than half a turn passes the center clockwise, and so stays clear of the next ones.
+  // A hop of slightly more than half a turn is drawn the long way round, so that it stays away from the next hops.
   const turn = isRound && clear > 0 && shorter > 0.38 * TURN ? shorter - TURN : shorter;
   const straight = frame.radius * Math.cos(turn / 2);
-  // If there is room, pass between the center and the discs that lie between the two.
+  // If possible, pass on the inner side of the discs that lie between `a` and `b`.
   const deep = Math.max(clear, Math.min(straight * 0.9, frame.radius - 2.3 * a.r));
   const top = polar(
     frame,
@@ -56,13 +60,14 @@ export function connectorPath(
   };
 }
 
+/** The line that shows the reply of the replica `peer`, or that its reply is still missing. */
 export interface ReplyLine {
   readonly peer: number;
   readonly vote: Vote;
   readonly line: Connector;
 }
 
-/** Return a line from each replica to the peer that it has answered, or else to the coordinator, which waits for it. */
+/** Return a line between each replica and the receiver of its reply, which by default is the coordinator. */
 export function replyLines(operation: OperationView, nodes: readonly RingNode[], frame: RingGeometry): ReplyLine[] {
   const cast = votes(operation);
   return operation.replicas.flatMap((peer, i) => {
@@ -73,16 +78,20 @@ export function replyLines(operation: OperationView, nodes: readonly RingNode[],
   });
 }
 
-/** An arrow between two peers, with a few characters on it. */
+/** An arrow between two peers, with a short label. */
 export interface Link {
   readonly source: number;
   readonly target: number;
   readonly text: string;
-  /** From the target to the source. */
+  /** The curve of the arrow. It starts at the target, because a `Connector` has its head at the start. */
   readonly line: Connector;
 }
 
-/** Return one arrow for each pair of peers, with all its texts. `clear`: the share of the radius that stays free. */
+/**
+ * Lay out the `wanted` arrows. Arrows with the same source and target are merged, keeping the first and last label.
+ *
+ * @param clear The distance that the arrows should keep from the center, as a fraction of the ring's radius.
+ */
 export function links(
   wanted: readonly Omit<Link, "line">[],
   nodes: readonly RingNode[],
@@ -93,7 +102,7 @@ export function links(
   for (const { source, target, text } of wanted) {
     const [from, to, known] = [nodes[source - 1], nodes[target - 1], found.get(`${source} ${target}`)];
     if (!from || !to || from === to || from.isAbsent || to.isAbsent) continue;
-    // An answer takes another line than its question.
+    // An arrow in the opposite direction bends further inwards, so that the two do not overlap.
     const free = clear - (found.has(`${target} ${source}`) ? 0.12 : 0);
     const line = known?.line ?? connectorPath(frame, to, from, free * frame.radius, true);
     const all = known && known.text !== text ? `${known.text.split(",")[0]}, ${text}` : text;
@@ -102,13 +111,13 @@ export function links(
   return [...found.values()];
 }
 
-/** Number the messages of an operation in order; those of one tick share a number. */
+/** Label an operation's messages 1, 2, 3 and so on. Messages of the same tick get the same number. */
 export function numbered(path: readonly Hop[]): Omit<Link, "line">[] {
   const ticks = [...new Set(path.map(({ tick }) => tick))];
   return path.map(({ tick, source, target }) => ({ source, target, text: String(ticks.indexOf(tick) + 1) }));
 }
 
-/** Messages are hops only if each goes on from where the last has led. */
+/** Return a text such as "3 hops", or "3 messages" unless each message is sent by the receiver of the previous one. */
 export function describePath(path: readonly Hop[]): string {
   const isChain = path.every(({ source }, i) => !i || source === path[i - 1]!.target);
   return plural(path.length, isChain ? "hop" : "message") + (path.length < MAX_PATH ? "" : " or more");

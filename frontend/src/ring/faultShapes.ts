@@ -1,19 +1,26 @@
-/** Layout of active faults: chords for links, tears for a split, badges for all others. */
+/**
+ * Computes the shapes that show active faults on the ring.
+ *
+ * A faulty link is a chord, which is a line between two peers. A partition is a zigzag line. A fault that cannot be
+ * drawn on links or at peers is a badge in a corner.
+ */
 import type { FaultImpact, FaultView } from "../wire";
 import type { LinkGroup } from "../wire";
 import { along, bend, curve, type RingGeometry, type RingNode, type Point, polar } from "./ringLayout";
 
-/** Maximum number of links that are drawn for one fault. */
+/** A fault that affects more links than this is drawn as a badge instead of as chords. */
 export const MAX_CHORDS = 40;
-/** Up to this number of chords, each has the fault's icon; with more, only one. */
+/** If a fault has more chords than this, only one of them shows the fault's icon. */
 const MAX_ICONS = 8;
-/** Maximum number of peers for which links are counted. */
+/** In a larger cluster the affected links are not counted, because counting takes quadratic time and memory. */
 const MAX_COUNTED_PEERS = 1500;
 
+/** A point on a line, with the direction of the line at that point. */
 export interface DirectedPoint extends Point {
   readonly degrees: number;
 }
 
+/** The line that shows one faulty link, or all faulty links of one peer. */
 export interface Chord {
   readonly key: string;
   readonly fault: FaultView;
@@ -21,15 +28,15 @@ export interface Chord {
   /** Position of the icon, and the direction of the chord there. */
   readonly icon: DirectedPoint;
   readonly hasIcon: boolean;
-  /** Arrow head; null: the fault affects both directions. */
+  /** The position of the arrow head, or null if the fault affects both directions. */
   readonly arrow: DirectedPoint | null;
 }
 
-/** A fault with a label in a corner of the picture. */
+/** A label in a corner of the picture, for a fault that is not drawn on links or at peers. */
 export interface Badge {
   readonly fault: FaultView;
   readonly text: string;
-  /** Senders and receivers of the affected messages, to mark on the ring; both empty: all peers. */
+  /** The senders and receivers to mark on the ring. Both lists are empty if the fault names no particular peers. */
   readonly sources: readonly number[];
   readonly targets: readonly number[];
 }
@@ -39,11 +46,12 @@ export interface FaultDrawing {
   readonly badges: readonly Badge[];
 }
 
-/** Effects that are drawn on links; others are drawn at peers. */
+/** The fault effects that are drawn on links. All other effects are drawn at peers. */
 const ON_LINKS: readonly FaultImpact[] = ["cuts", "loses", "holds", "alters"];
-/** Effects that the disc of a peer shows. */
+/** The fault effects that a peer's disc already shows, so that they need no separate mark. */
 export const ON_DISCS: readonly FaultImpact[] = ["stops", "slows"];
 
+/** Return the chords and badges for the active faults. Faults that affect only particular peers get neither. */
 export function layoutFaults(
   faults: readonly FaultView[],
   nodes: readonly RingNode[],
@@ -75,10 +83,10 @@ export function layoutFaults(
   return { chords, badges };
 }
 
-/** Pixels from one corner of a tear to the next, and from its middle line to a corner. */
+/** The distance between the corners of a zigzag line, and their distance from its axis, in pixels. */
 const [TOOTH, AMPLITUDE] = [22, 6];
 
-/** Return the path of a tear between two points. */
+/** Return the SVG path of a zigzag line between two points. */
 export function zigzag(from: Point, to: Point): string {
   const [dx, dy] = [to.x - from.x, to.y - from.y];
   const length = Math.hypot(dx, dy) || 1;
@@ -99,16 +107,16 @@ function sidesOf(links: readonly LinkGroup[]): Pick<Badge, "sources" | "targets"
   return { sources: [...sources], targets: [...targets].filter((peer) => !sources.has(peer)) };
 }
 
-// --- one peer and all others ---
+// --- faults on all links of one peer ---
 
 interface Star {
   readonly peer: number;
-  /** The fault affects what the peer sends, receives, or both. */
+  /** Whether the fault affects the peer's outgoing messages. `receives` is the same for incoming messages. */
   readonly sends: boolean;
   readonly receives: boolean;
 }
 
-/** Return the peer whose links are exactly the affected ones; null: there is none. */
+/** If `links` connect one peer with all other peers, return that peer and the directions. Otherwise return null. */
 function starOf(links: readonly LinkGroup[], size: number): Star | null {
   const alone = (side: readonly number[]) => (side.length === 1 ? side[0]! : null);
   const rest = (side: readonly number[]) => side.length === 0 || side.length >= size - 1;
@@ -124,7 +132,12 @@ function starOf(links: readonly LinkGroup[], size: number): Star | null {
   return { peer, sends: ways.some((way) => way!.sends), receives: ways.some((way) => !way!.sends) };
 }
 
-/** One line from the peer towards the center represents all its links. `before`: number of its earlier lines. */
+/**
+ * Return a single line from the peer towards the center, which represents all of the peer's links.
+ *
+ * @param earlierRays How many such lines the peer already has. Each further line gets another angle.
+ * @param index The index of `fault` among the active faults.
+ */
 function rayOf(
   { peer, sends, receives }: Star,
   before: number,
@@ -155,7 +168,11 @@ interface PeerPair {
   readonly both: boolean;
 }
 
-/** Return the number of linked pairs, and the first `MAX_CHORDS` of them. */
+/**
+ * Return how many pairs of peers `links` connect, and the first `MAX_CHORDS` of these pairs.
+ *
+ * `size` is the number of peers. If it exceeds `MAX_COUNTED_PEERS`, the count is Infinity and no pairs are returned.
+ */
 export function pairsOf(links: readonly LinkGroup[], size: number): { pairs: readonly PeerPair[]; count: number } {
   if (size > MAX_COUNTED_PEERS) return { pairs: [], count: Infinity };
   const allPeers = Array.from({ length: size }, (_, i) => i + 1);
@@ -198,7 +215,7 @@ function chordOf(
   };
 }
 
-/** Return a point of a curved chord, and its direction there. */
+/** Return the point at fraction `t` of a curve, with the curve's direction there. */
 function directedPoint(way: Parameters<typeof along>[0], t: number): DirectedPoint {
   const [at, ahead] = [along(way, t), along(way, t + 0.01)];
   return { ...at, degrees: (Math.atan2(ahead.y - at.y, ahead.x - at.x) * 180) / Math.PI };

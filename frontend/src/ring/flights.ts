@@ -1,14 +1,16 @@
-/** Animated messages on the ring, drawn on a canvas. */
+/** Draws messages on a canvas as dots that fly along curves from sender to receiver. */
 import { HELD, type MessageRole, roleOf } from "../run/messages";
 import { HUES } from "../ui/hues";
 import type { MessageView, NodeInfo } from "../wire";
 import { along, bend, type RingGeometry, type RingNode, type Point } from "./ringLayout";
 
+/** The animation of one message. It follows a curve from `from` to `to`, whose control point is `by`. */
 export interface Flight {
   readonly role: MessageRole;
   readonly kind: string;
   readonly source: number;
   readonly target: number;
+  /** The delivery outcome: `IN_FLIGHT`, `LOST`, `CUT` or `HELD`. */
   readonly fate: number;
   readonly from: Point;
   readonly by: Point;
@@ -17,9 +19,14 @@ export interface Flight {
   readonly duration: number;
 }
 
-/** Maximum number of messages drawn per tick; with more, every second, third, … one. */
+/** The maximum number of messages drawn per tick. If there are more, only every n-th message is drawn. */
 export const MAX_FLIGHTS = 900;
 
+/**
+ * Return the animations for the messages of one tick. `start` and `duration` are in milliseconds.
+ *
+ * Messages that a peer sends to itself, and messages from or to a peer that is not drawn, are skipped.
+ */
 export function createFlights(
   messages: MessageView,
   nodes: readonly RingNode[],
@@ -51,17 +58,19 @@ export function createFlights(
   return flights;
 }
 
-/** Share of the curve at which a lost or cut message stops, and at which a held one waits. */
+/** The fraction of its curve at which a lost or cut message stops. */
 const STOP = 0.62;
+/** The fraction of its curve at which a delayed message waits. */
 const WAIT = 0.5;
 const stopOf = ({ fate }: Flight): number => (fate === 0 ? 1 : fate === HELD ? WAIT : STOP);
 
+/** Return the fraction of its curve that a message has travelled at the time `now`, in milliseconds. */
 export function progress(flight: Flight, now: number): number {
   const t = Math.min(1, Math.max(0, (now - flight.start) / flight.duration));
   return Math.min(t * t * (3 - 2 * t), stopOf(flight));
 }
 
-/** Return the message whose curve is nearest to a point, at most `reach` pixels away, or null. */
+/** Return the message whose curve is nearest to a point, or null if no curve is within `reach` pixels. */
 export function flightAt(flights: readonly Flight[], { x, y }: Point, reach = 5): Flight | null {
   let best: Flight | null = null;
   let closest = reach;
@@ -77,7 +86,10 @@ export function flightAt(flights: readonly Flight[], { x, y }: Point, reach = 5)
 
 export type FlightColors = Readonly<Record<MessageRole | "lost", string>>;
 
-/** In drawing order. Widths and radii in pixels, for text of 12 pixels. More lines than `crowd` fade. */
+/**
+ * The style of each message role, in drawing order. `line` is a width and `dot` a radius, both in pixels before
+ * scaling. If a role has more than `crowd` messages, their lines become fainter.
+ */
 const STYLES: readonly (readonly [MessageRole, { line: number; alpha: number; dot: number; crowd?: number }])[] = [
   ["gossip", { line: 0.75, alpha: 0.35, dot: 2, crowd: 60 }],
   ["reply", { line: 1, alpha: 0.45, dot: 2.75 }],
@@ -87,10 +99,16 @@ const STYLES: readonly (readonly [MessageRole, { line: number; alpha: number; do
   ...HUES.map((hue) => [hue, { line: 1.25, alpha: 0.55, dot: 3, crowd: 15 }] as const),
 ];
 
+/** Return the colour of each message role. `token` returns the theme's colour with a given name. */
 export const flightColors = (token: (name: string) => string): FlightColors =>
   Object.fromEntries([["lost", token("failed")], ...STYLES.map(([role]) => [role, token(role)])]) as FlightColors;
 
-/** Draw messages. `dots`: also animate a dot along each curve. `unit`: scale factor. */
+/**
+ * Draw the messages as they appear at the time `now`, in milliseconds.
+ *
+ * @param dots Whether to draw a moving dot on each curve.
+ * @param unit The scale factor for line widths and dot sizes.
+ */
 export function paint(
   context: CanvasRenderingContext2D,
   flights: readonly Flight[],
@@ -158,7 +176,7 @@ function paintDots(context: CanvasRenderingContext2D, flights: readonly Flight[]
   context.fill();
 }
 
-/** Lost and cut messages end in a small cross. */
+/** Draw lost and cut messages as dashed lines that end in a small cross. */
 function paintLost(
   context: CanvasRenderingContext2D,
   flights: readonly Flight[],

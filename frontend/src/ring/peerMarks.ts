@@ -1,9 +1,9 @@
-/** The small round marks beside a peer. */
+/** Defines the small round marks that the ring draws next to a peer. */
 import type { Vote } from "../run/history";
 import { iconColor, iconPath } from "../ui/faultIcons";
 import type { FaultView } from "../wire";
 
-/** A text or an icon. `filled`: it belongs to the selection. */
+/** A small circle next to a peer. It contains `text`, or the SVG path `sign` if `text` is empty. */
 export interface PeerMark {
   readonly name: string;
   /** The name of its entry in the legend. */
@@ -11,12 +11,14 @@ export interface PeerMark {
   readonly text: string;
   readonly sign?: string;
   readonly color: string;
+  /** Whether the circle is filled with `color` instead of only outlined. */
   readonly filled?: boolean;
 }
 
 const ACCENT = { color: "var(--accent)", filled: true };
 const ANSWER_SIGN = "M7 6V2a4 4 0 0 0-4-4H-7M-2-7-7-2-2 3";
 
+/** Marks the coordinator, which is the peer that received the client's request. */
 export const CLIENT_MARK: PeerMark = {
   name: "client",
   legend: "client",
@@ -25,6 +27,7 @@ export const CLIENT_MARK: PeerMark = {
   color: "var(--accent)",
 };
 
+/** Marks a peer whose state differs between two runs that are being compared. */
 export const DIFFERS_MARK: PeerMark = { name: "differs", legend: "differs", text: "≠", ...ACCENT };
 
 const VOTE_LOOKS: Readonly<Record<Vote, Pick<PeerMark, "text" | "sign" | "color">>> = {
@@ -35,11 +38,13 @@ const VOTE_LOOKS: Readonly<Record<Vote, Pick<PeerMark, "text" | "sign" | "color"
   waiting: { text: "?", color: "var(--quiet)" },
 };
 
+/** Return the mark that shows how a replica has replied to an operation. */
 export const voteMark = (vote: Vote): PeerMark => ({ name: "vote", legend: vote, filled: true, ...VOTE_LOOKS[vote] });
 
-/** `rank`: 1 for the primary replica. */
+/** Return the mark that shows a replica's number in the replica set. The primary has rank 1. */
 export const rankMark = (rank: number): PeerMark => ({ name: "rank", legend: "rank", text: String(rank), ...ACCENT });
 
+/** Return the mark for a fault at a peer. It shows the fault's label if that is short, and otherwise its icon. */
 export const faultMark = ({ does, label }: FaultView): PeerMark => ({
   name: does,
   legend: does,
@@ -48,7 +53,7 @@ export const faultMark = ({ does, label }: FaultView): PeerMark => ({
   color: iconColor(does),
 });
 
-/** The first letter of an attribute's value, which repeats the colour of a disc that has no label. */
+/** Return a mark with the first letter of an attribute's value. It explains a disc's colour when no label fits. */
 export const initialMark = (word: string, color: string): PeerMark => ({
   name: "attribute",
   legend: "initial",

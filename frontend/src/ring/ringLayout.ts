@@ -1,17 +1,25 @@
-/** Layout of the ring. Position 0 is at the top, clockwise; lengths in CSS pixels, angles in radians. */
+/**
+ * Computes where the peers, labels and keys of the ring are drawn.
+ *
+ * A peer is drawn as a disc on a circle. Discs that would overlap are moved apart, so each has a true angle and a drawn
+ * angle. Ring positions run from 0 to 1, clockwise from the top. Angles are in radians, and lengths are in CSS pixels
+ * unless they are marked as em.
+ */
 import type { PeerView, Snapshot } from "../wire";
 import { fitText, textWidth } from "./textWidth";
 
 export const TURN = 2 * Math.PI;
-/** With more peers, only highlighted ones are discs; the others are strokes. */
+/** In a cluster with more peers, only highlighted peers are drawn as discs. The others are short strokes. */
 const MAX_DISCS = 150;
-/** Maximum number of highlighted peers in a cluster of more than `LARGE`; beyond it none is highlighted. */
+/** The maximum number of peers that get a note, an attribute or a value tag where space is short. */
 export const MAX_HIGHLIGHTED = 16;
+/** A cluster with more peers than this is drawn with less detail. */
 export const LARGE = 50;
 /** Labels beside peers are omitted if they would shrink the ring below this share of its size. */
 const MIN_SHARE = 0.65;
-/** From the circle of discs to a label, and the least room for its text, in em. */
+/** The distance from the circle of discs to a label, in em. */
 const TO_LABEL = 2.5;
+/** The minimum width that is reserved for a label, in em. */
 const MIN_LABEL = 4.9;
 
 export interface Point {
@@ -19,12 +27,13 @@ export interface Point {
   readonly y: number;
 }
 
+/** The size of the picture, and the center and radii of the ring in it. */
 export interface RingGeometry {
   readonly width: number;
   readonly height: number;
   readonly cx: number;
   readonly cy: number;
-  /** Font size. All other sizes are proportional to it, from phone to projector. */
+  /** The font size in pixels. Most other sizes are multiples of it, so that the ring scales to any screen. */
   readonly em: number;
   /** Radius of the circle of discs. */
   readonly radius: number;
@@ -32,17 +41,21 @@ export interface RingGeometry {
   readonly rim: number;
   /** Radius of the largest disc. */
   readonly disc: number;
-  /** Discs are large enough for the peers' numbers. */
+  /** Whether the discs are large enough to contain the peers' numbers. */
   readonly hasNumbers: boolean;
-  /** There is room for labels beside peers. */
+  /** Whether there is space for labels next to the peers. */
   readonly hasLabels: boolean;
-  /** There are too many peers for a disc each. */
+  /** Whether there are too many peers to draw a disc for each. */
   readonly isCrowded: boolean;
 }
 
 /**
- * `scale`: factor of text and discs; `plain`: without an inner rim; `hasTags`: values stand beside discs;
- * `characters`: of the longest attribute beside a peer.
+ * Return the geometry of the largest ring that fits into `width` × `height` pixels together with its labels.
+ *
+ * @param scale The scale factor for text and discs.
+ * @param plain Whether to omit the inner circle on which keys are marked.
+ * @param hasTags Whether to leave space for the values that are shown next to the discs.
+ * @param characters The length of the longest attribute text next to a peer.
  */
 export function ringGeometry(
   width: number,
@@ -62,10 +75,11 @@ export function ringGeometry(
   const tight = radiusWith(2.1, 2.1);
   const hasNumbers = discOn(tight) >= 1.15 * em;
   const radiusFor = (label: number) => radiusWith(TO_LABEL + Math.max(MIN_LABEL, label), characters ? 4.2 : 2.7);
-  // Whether there are labels does not depend on the font; how much room they get does.
+  // An estimated text width decides whether there are labels, so that this does not depend on the font. The measured
+  // width only decides how much space they get.
   const worded = radiusFor(CHARACTER * characters);
   const measured = radiusFor(Math.max(textWidth(plain ? "coordinator" : "suspected"), textWidth("n") * characters));
-  // Attributes are worth a small ring, as long as its discs fit.
+  // Attributes are important enough to accept a small ring, as long as the discs still fit on it.
   const fitsAttributes = characters > 0 && plain && worded >= Math.max(4.5, 0.6 * peers) * em;
   const hasLabels = fitsAttributes || (width >= 36 * usual && worded >= MIN_SHARE * tight);
   const numbered = radiusWith(Math.max(3.6, 1.8 + textWidth(String(peers), true)), 3);
@@ -93,11 +107,12 @@ export function ringGeometry(
   };
 }
 
+/** Return the point at distance `radius` from the center, at `angle` clockwise from the top. */
 export function polar(frame: Pick<RingGeometry, "cx" | "cy">, angle: number, radius: number): Point {
   return { x: frame.cx + radius * Math.sin(angle), y: frame.cy - radius * Math.cos(angle) };
 }
 
-/** Polar coordinates of a point. */
+/** Return a point's angle, clockwise from the top, and its distance from the center. This is the inverse of `polar`. */
 export function fromMiddle(
   { cx, cy }: Pick<RingGeometry, "cx" | "cy">,
   { x, y }: Point,
@@ -105,7 +120,7 @@ export function fromMiddle(
   return { angle: (Math.atan2(x - cx, cy - y) + TURN) % TURN, distance: Math.hypot(x - cx, y - cy) };
 }
 
-/** Return the item nearest to an angle, at most `reach` away, or null. */
+/** Return the item whose angle is nearest to `angle`, or null if no item is within `reach` radians. */
 export function nearest<T>(items: readonly T[], angleOf: (item: T) => number, angle: number, reach: number): T | null {
   let best: T | null = null;
   let closest = reach;
@@ -119,19 +134,25 @@ export function nearest<T>(items: readonly T[], angleOf: (item: T) => number, an
 
 // --- peers ---
 
+/** The position and size of one peer in the drawing. */
 export interface RingNode extends Point {
   readonly peer: number;
-  /** Angle of the position, and of the disc, which may be shifted to avoid others. */
+  /** The angle of the peer's true position on the ring. */
   readonly angle: number;
+  /** The angle at which the peer is drawn. It differs from `angle` if the disc was moved to avoid an overlap. */
   readonly shown: number;
   readonly r: number;
-  /** Drawn as a disc; false: as a stroke. */
+  /** Whether the peer is drawn as a disc instead of a short stroke. */
   readonly isDisc: boolean;
-  /** Not drawn: it is on another side of a split. */
+  /** Whether the peer is not drawn at all, because it is on another side of a partition. */
   readonly isAbsent: boolean;
 }
 
-/** Place every peer on the circle. The area of a disc grows with the peer's copies. */
+/**
+ * Return the position and size of every peer. The more copies a peer holds, the larger its disc.
+ *
+ * @param highlighted The peers that are drawn as discs even on a crowded ring.
+ */
 export function layoutNodes(
   peers: readonly PeerView[],
   frame: RingGeometry,
@@ -164,8 +185,10 @@ export function layoutNodes(
 }
 
 /**
- * Place a mark for a position (0 to 1), `half` its width: on the ring between the discs, or outside if it does not
- * fit.
+ * Return where to draw a marker for a ring position, such as that of a key, so that it covers no disc.
+ *
+ * The marker goes between the two neighbouring discs, or just outside the ring if that gap is too small. `position` is
+ * from 0 to 1, and `halfWidth` is half the marker's width in pixels.
  */
 export function markAt(
   position: number,
@@ -188,11 +211,16 @@ export function markAt(
   return { angle, ...polar(frame, angle, frame.radius + (fits ? 0 : 1.35 * frame.em)) };
 }
 
-/** Return the place of a peer's small sign; they stand in a row towards the centre. */
+/** Return the position of a peer's mark with the given index. The marks form a row from the disc towards the center. */
 export const markPlace = ({ x, y, r, shown }: RingNode, number: number, { em }: RingGeometry): Point =>
   polar({ cx: x, cy: y }, shown, -(r + (1 + number * 1.35) * em));
 
-/** Return where an angle is drawn, so that a key stays between the same two peers although their discs are shifted. */
+/**
+ * Return a function that maps a true angle on the ring to the angle at which it is drawn.
+ *
+ * Discs are moved apart to avoid overlaps. The function moves a key along with them, so that it stays between the same
+ * two peers.
+ */
 export function shiftedLike(nodes: readonly RingNode[]): (angle: number) => number {
   const order = nodes.toSorted((a, b) => a.angle - b.angle);
   return (angle) => {
@@ -203,13 +231,18 @@ export function shiftedLike(nodes: readonly RingNode[]): (angle: number) => numb
   };
 }
 
-/** One position of a peer on the ring; with virtual nodes it has several. */
+/** One position of a peer on the ring. With virtual nodes, a peer has several positions. */
 export interface PeerPosition {
   readonly peer: number;
   readonly angle: number;
 }
 
-/** Return all positions of these peers, clockwise. `places`: as in `Snapshot`; null: too many to draw. */
+/**
+ * Return all ring positions of `nodes`, in clockwise order.
+ *
+ * `places` lists each peer's virtual nodes, if it has any. Null means that there are too many to draw, and then the
+ * result is empty.
+ */
 export function positionsOf(nodes: readonly RingNode[], places: Snapshot["places"]): PeerPosition[] {
   if (!places) return [];
   const all = nodes.flatMap(
@@ -218,7 +251,7 @@ export function positionsOf(nodes: readonly RingNode[], places: Snapshot["places
   return all.sort((a, b) => a.angle - b.angle);
 }
 
-/** Return the position of each replica that is the first one clockwise from `angle`. */
+/** Return, for each replica, the first of its positions that comes clockwise from `angle`. */
 export function positionsAfter(
   angle: number,
   replicas: readonly number[],
@@ -229,9 +262,10 @@ export function positionsAfter(
 }
 
 /**
- * Return angles near the wanted ones, in the same order, at least `gap` apart.
+ * Move the `wanted` angles as little as possible so that they are at least `gap` apart, keeping their order.
  *
- * Neighbours that are too close form a block around their mean. If the circle is too small for `gap`, all gaps shrink.
+ * Neighbours that are too close form an evenly spaced block around their mean. If the circle is too small for `gap`, a
+ * smaller gap is used.
  */
 export function spread(wanted: readonly number[], gap: number): number[] {
   const n = wanted.length;
@@ -239,7 +273,7 @@ export function spread(wanted: readonly number[], gap: number): number[] {
   const step = Math.min(gap, (0.96 * TURN) / n);
   const order = wanted.map((_, i) => i).sort((a, b) => wanted[a]! - wanted[b]! || a - b);
   const sorted = order.map((i) => wanted[i]!);
-  // Three copies of the circle in a row; the result is the middle one, whose ends have neighbours on both sides.
+  // To handle the wrap-around, we lay out three copies of the circle in a row and use the middle copy.
   const turns = [-TURN, 0, TURN].flatMap((turn) => sorted.map((angle) => angle + turn));
   const spaced = blocks(turns, step).flatMap((block) =>
     Array.from({ length: block.size }, (_, k) => block.start + k * step),
@@ -251,7 +285,7 @@ export function spread(wanted: readonly number[], gap: number): number[] {
 
 interface Block {
   readonly size: number;
-  /** Sum of the block's starts that its members prefer. */
+  /** Each member would be at its wanted angle for one particular `start`. This is the sum of these values. */
   readonly sum: number;
   readonly start: number;
 }
@@ -273,36 +307,37 @@ function blocks(wanted: readonly number[], step: number): Block[] {
   return done;
 }
 
-// --- labels beside peers: they never overlap or leave the picture, and shifted ones get a leader line ---
+// --- labels next to peers ---
 
 export interface PeerLabel {
   readonly peer: number;
-  /** The peer's number if its disc is too small for it, else empty. */
+  /** The peer's number if it does not fit into the disc, or else an empty string. */
   readonly number: string;
   readonly lines: readonly string[];
   readonly x: number;
-  /** Center of the first line. */
+  /** The vertical center of the first line. */
   readonly y: number;
   readonly anchor: "start" | "end";
-  /** Font size: that of the ring, or less if the text would cross the edge. */
+  /** The font size in pixels. It is smaller than the ring's if the text would otherwise leave the picture. */
   readonly size: number;
-  /** Line to the disc; null: the label is beside it. */
+  /** A line that connects a displaced label to its disc, or null if the label is right next to the disc. */
   readonly leader: { x1: number; y1: number; x2: number; y2: number } | null;
 }
 
-/** Height of a line and mean width of a character, in em. */
+/** The height of a line of text, in em. */
 export const LINE = 1.15;
+/** The average width of a character, in em. */
 const CHARACTER = 0.54;
-/** Pixels between a label and the edge of the picture. */
+/** The margin between a label and the edge of the picture, in pixels. */
 const EDGE = 3;
-/** With more peers, only every second, third, … one has its number. */
+/** In a cluster with more peers, only every n-th peer is labelled with its number. */
 const MAX_NUMBERS = 60;
 
 interface Box {
   readonly node: RingNode;
   readonly number: string;
   readonly lines: readonly string[];
-  /** An attribute may be set in bold. */
+  /** Whether the label contains an attribute, which may be shown in bold and so needs more width. */
   readonly isBold: boolean;
   readonly width: number;
   readonly height: number;
@@ -311,7 +346,12 @@ interface Box {
   y: number;
 }
 
-/** `notes`: texts by peer; `attributes`: lines above them. */
+/**
+ * Return the labels next to the peers, moved so that they do not overlap or leave the picture.
+ *
+ * @param notes The status text of a peer, by peer number.
+ * @param attributes The lines to show above the note, by peer number.
+ */
 export function placeLabels(
   nodes: readonly RingNode[],
   notes: ReadonlyMap<number, string>,
@@ -337,7 +377,7 @@ export function placeLabels(
     boxes.filter((box) => box.anchor === "end"),
     frame,
   );
-  // Labels that a crowd has pushed over the top are left out.
+  // If there are too many labels, some are pushed beyond the top edge. We drop those.
   return [...left, ...right].filter(({ y, height }) => y >= height / 2).map((box) => labelOf(box, frame));
 }
 
@@ -365,10 +405,14 @@ function boxFor(node: RingNode, number: string, lines: readonly string[], isBold
   }; // prettier-ignore
 }
 
-/** Distance of a label from the center: outside all discs and their halos. */
+/** Return a label's distance from the center of the ring, which puts it outside the peer's disc and halo. */
 const reachOf = (node: RingNode, frame: RingGeometry): number => frame.radius + node.r + 0.95 * frame.em;
 
-/** Resolve overlaps on one side: push boxes down, then back up from the bottom edge. */
+/**
+ * Move the boxes on one side of the ring apart, by pushing them down and then back up from the bottom edge.
+ *
+ * The boxes are modified in place. The result omits notes that still overlap another label.
+ */
 function resolveOverlaps(boxes: Box[], frame: RingGeometry): Box[] {
   const sorted = [...boxes].sort((a, b) => a.y - b.y || a.node.peer - b.node.peer);
   sorted.forEach((box, i) => {
@@ -386,12 +430,12 @@ function resolveOverlaps(boxes: Box[], frame: RingGeometry): Box[] {
   }
   for (const box of sorted) box.x = besideRing(box, frame);
   for (const box of sorted) box.x = besideDisc(box);
-  // A note that these shifts have pushed onto another label is left out; the shape of its disc says the same.
+  // Drop a note that these moves have pushed onto another label. The shape of its disc shows the same status.
   const isHidden = (box: Box, i: number) => sorted.slice(0, i).some((above) => overlap(above, box));
   return sorted.filter((box, i) => box.number || box.isBold || !isHidden(box, i));
 }
 
-/** Keep a shifted box off the discs beside it. */
+/** Return an x coordinate that keeps a vertically moved box outside the circle of discs. */
 function besideRing(box: Box, frame: RingGeometry): number {
   const reach = reachOf(box.node, frame);
   const off = Math.abs(box.y - frame.cy);
@@ -400,7 +444,7 @@ function besideRing(box: Box, frame: RingGeometry): number {
   return box.anchor === "end" ? Math.min(box.x, frame.cx - half) : Math.max(box.x, frame.cx + half);
 }
 
-/** Keep a box that the edge of the picture has pushed back off its own disc and halo. */
+/** Return an x coordinate that keeps a box off its own disc and halo, onto which the picture's edge may push it. */
 function besideDisc({ node, anchor, x, y, height }: Box): number {
   const halo = 1.2 * node.r + 4;
   const off = Math.max(0, Math.abs(y - node.y) - height / 2);
@@ -432,7 +476,7 @@ function labelOf({ node, number, lines, isBold, x, y, height, anchor }: Box, fra
 
 // --- paths ---
 
-/** Path of the arc clockwise from one angle to another. */
+/** Return the SVG path of the clockwise arc between two angles. Equal angles give a full circle. */
 export function arc(frame: Pick<RingGeometry, "cx" | "cy">, from: number, to: number, radius: number): string {
   const sweep = (((to - from) % TURN) + TURN) % TURN;
   const r = fix(radius);
@@ -440,11 +484,11 @@ export function arc(frame: Pick<RingGeometry, "cx" | "cy">, from: number, to: nu
   return `M${pair(polar(frame, from, radius))}A${r} ${r} 0 ${sweep > Math.PI ? 1 : 0} 1 ${pair(polar(frame, to, radius))}`;
 }
 
-/** Path of a line along the radius. */
+/** Return the SVG path of a radial line at `angle`, between the distances `from` and `to` from the center. */
 export const spoke = (frame: Pick<RingGeometry, "cx" | "cy">, angle: number, from: number, to: number): string =>
   `M${pair(polar(frame, angle, from))}L${pair(polar(frame, angle, to))}`;
 
-/** Control point of the curve between two points, which bends towards the center. */
+/** Return the control point of a quadratic curve from `a` to `b` that bends towards the center of the ring. */
 export function bend(frame: Pick<RingGeometry, "cx" | "cy">, a: Point, b: Point): Point {
   const pull = 0.45;
   return {
@@ -453,10 +497,11 @@ export function bend(frame: Pick<RingGeometry, "cx" | "cy">, a: Point, b: Point)
   };
 }
 
+/** Return the SVG path of a curve from `a` to `b` that bends towards the center of the ring. */
 export const curve = (frame: Pick<RingGeometry, "cx" | "cy">, a: Point, b: Point): string =>
   `M${pair(a)}Q${pair(bend(frame, a, b))} ${pair(b)}`;
 
-/** Point of a quadratic curve at `t`, from 0 to 1. */
+/** Return the point at `t`, from 0 to 1, on the quadratic curve with the control point `by`. */
 export function along({ from, by, to }: { from: Point; by: Point; to: Point }, t: number): Point {
   const u = 1 - t;
   const at = (a: number, b: number, c: number) => u * u * a + 2 * u * t * b + t * t * c;

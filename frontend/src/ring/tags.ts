@@ -1,34 +1,36 @@
-/** Tags are small plates beside discs, such as the value of a copy. Each takes the place where it hides the least. */
+/** Places tags, which are small labels next to discs, such as the value of a copy. Each goes where it hides least. */
 import { LINE, type PeerLabel, type Point, polar, type RingGeometry, TURN } from "./ringLayout";
 import { textWidth } from "./textWidth";
 
-/** A rectangle by its centre. */
+/** A rectangle. `x` and `y` are its center. */
 export interface Box extends Point {
   readonly width: number;
   readonly height: number;
 }
 
-/** A plate that belongs beside a circle of radius `r`, best in the direction `angle`. */
+/** A label to place next to the circle with center `x`, `y` and radius `r`, preferably in the direction `angle`. */
 export interface Tag extends Box {
   readonly r: number;
   readonly angle: number;
-  /** It is left out rather than hide anything. */
+  /** Whether to omit the tag if it would cover something else. */
   readonly isOptional?: boolean;
 }
 
-/** The directions that are tried, as turns away from the best one. */
+/** The directions to try, as offsets from the preferred direction in fractions of a full turn. */
 const TURNS = [0, 1, -1, 2, -2, 3, -3, 4, -4, 5, -5, 6, -6, 7, -7, 8].map((step) => step / 16);
-/** The further distances from its circle that a tag may take, in em. */
+/** The extra distances to try between a tag and its circle, in em. */
 const SHIFTS = [0, 0.5, 1];
-/** Pixels between a tag and its circle, or the edge of the picture. */
+/** The minimum distance from a tag to its circle and to the edge of the picture, in pixels. */
 const GAP = 3;
 
+/** Return the bounding box of a circle with radius `r`. */
 export const boxAround = ({ x, y }: Point, r: number): Box => ({ x, y, width: 2 * r, height: 2 * r });
 
-/** Return small boxes that cover a line. */
+/** Return small boxes along a line, so that the line can serve as an obstacle for tags. */
 export const boxesAlong = (line: { at(share: number): Point }, { em }: RingGeometry): Box[] =>
   Array.from({ length: 11 }, (_, i) => boxAround(line.at(i / 10), 0.3 * em));
 
+/** Return the bounding box of a peer's label. */
 export function boxOfLabel({ x, y, number, lines, size, anchor }: PeerLabel): Box {
   const all = number ? [number, ...lines] : lines;
   const [width, line] = [Math.max(...all.map((text) => textWidth(text))) * size, LINE * size];
@@ -36,6 +38,7 @@ export function boxOfLabel({ x, y, number, lines, size, anchor }: PeerLabel): Bo
   return { x: x + (anchor === "end" ? -width : width) / 2, y: y + (height - line) / 2, width, height };
 }
 
+/** Return the area in which two boxes overlap, or 0 if they do not. */
 export const sharedArea = (a: Box, b: Box): number =>
   Math.max(0, Math.min(a.width, b.width, (a.width + b.width) / 2 - Math.abs(a.x - b.x))) *
   Math.max(0, Math.min(a.height, b.height, (a.height + b.height) / 2 - Math.abs(a.y - b.y)));
@@ -45,9 +48,10 @@ const gapTo = (box: Box, { x, y, r }: Point & { readonly r: number }): number =>
   Math.hypot(Math.max(0, Math.abs(x - box.x) - box.width / 2), Math.max(0, Math.abs(y - box.y) - box.height / 2)) - r;
 
 /**
- * Return the tags at their places inside the picture. The first tags get the best ones.
+ * Return the tags, each moved to the position inside the picture where it covers the fewest obstacles and other tags.
  *
- * A tag avoids being closer to one of the `discs` than to its own circle, because it would seem to belong to that peer.
+ * Earlier tags get the better positions, and an optional tag may be omitted. A tag avoids being closer to any of the
+ * `discs` than to its own circle, because it would then seem to belong to the wrong peer.
  */
 export function placeTags<T extends Tag>(
   tags: readonly T[],

@@ -1,18 +1,19 @@
-/** The width of a text in the page's font, which differs from system to system by a fifth. */
+/** Measures text in the page's font. Estimates are not enough, because widths differ by up to 20% between systems. */
 
-/** Smallest legible text, in pixels. */
+/** The smallest legible font size, in pixels. */
 export const MIN_TEXT = 13;
 const MAX_REMEMBERED = 5000;
-/** Browsers round the widths of small letters. */
+/** A safety factor for measured widths, because browsers round the widths of letters at small font sizes. */
 const ROUNDING = 1.03;
 
 const widths = new Map<string, number>();
 let ruler: { readonly context: CanvasRenderingContext2D; readonly family: string } | undefined;
 
-/** Return the width in em. Without a page it is estimated. */
+/** Return the width of `text` in em. If there is no DOM, as in unit tests, the width is estimated. */
 export function textWidth(text: string, isBold = false): number {
   if (typeof document === "undefined") return 0.54 * text.length;
-  const shape = text.replace(/\d/g, "0"); // the page's digits are all as wide
+  // All digits have the same width in the page's font, so numbers of equal length can share a cache entry.
+  const shape = text.replace(/\d/g, "0");
   const key = `${+isBold}${shape}`;
   if (!widths.has(key)) {
     if (widths.size >= MAX_REMEMBERED) widths.clear();
@@ -26,7 +27,11 @@ export function textWidth(text: string, isBold = false): number {
   return widths.get(key)!;
 }
 
-/** Fit a text into `room` pixels: at the font size `most`, else smaller, and as a last resort shortened. */
+/**
+ * Return the text and font size with which `text` fits into `maxWidth` pixels.
+ *
+ * The font shrinks from `maxSize` down to `MIN_TEXT`. If that is not enough, the text is cut and ends with "…".
+ */
 export function fitText(text: string, room: number, most: number, isBold = false): { text: string; size: number } {
   const size = Math.min(most, Math.max(MIN_TEXT, room / (textWidth(text, isBold) || 1)));
   const letters = [...text];

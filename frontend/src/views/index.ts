@@ -1,4 +1,4 @@
-/** The views of a run: one folder and one line here each. */
+/** The registry of the dashboard's views of a run. To add a view, create a folder for it and list it in `VIEWS`. */
 import type { Component } from "svelte";
 import { blockOf } from "../run/peers";
 import type { Run } from "../run/run.svelte";
@@ -18,21 +18,21 @@ export interface View {
   readonly title: string;
   /** Keyboard shortcut. */
   readonly key: string;
-  /** Name and shortcut of what it shows besides; they open it, too. */
+  /** The name and shortcut of a section within this view. They also open this view. */
   readonly includes?: Pick<View, "name" | "key">;
-  /** Shows the run as a diagram, or as tables if `run.focus.table` is set. */
+  /** The component that renders the view. A diagram is replaced by tables if `run.focus.table` is set. */
   readonly View: Component<{ run: Run }>;
-  /** It stands beside the ring, small, and is a tab only while it is enlarged. */
+  /** Whether the view is normally a small panel next to the ring. It then has a tab only while it is enlarged. */
   readonly isPart?: boolean;
-  /** It is text that scrolls, not a diagram. */
+  /** Whether the view is a scrolling list of text instead of a diagram. */
   readonly isList?: boolean;
-  /** Topic that it needs besides snapshots. Without it, the view is not offered. */
+  /** The kind of query that the view needs in addition to snapshots. Runs that cannot answer it lack the view. */
   readonly topic?: Topic;
-  /** Whether the run has what it shows. */
+  /** Returns whether the view applies to a run. By default it applies to every run. */
   readonly fits?: (run: Run) => boolean;
-  /** Whether its peers can be sorted by ring position. */
+  /** Returns whether the view can sort the peers by their ring position. */
   readonly canSort?: (run: Run) => boolean;
-  /** Explanation below a saved image. */
+  /** The text to add to the caption when the view is saved as an image. */
   readonly caption?: string;
 }
 
@@ -75,10 +75,10 @@ export const VIEWS: readonly View[] = [
   { name: "output", title: "Output", key: "t", View: Output, ...LIST, fits: (run) => run.output.length > 0 },
 ];
 
-/** The views that a run offers. */
+/** Return the views that are available for a run. */
 export const viewsOf = (run: Run): readonly View[] =>
   VIEWS.filter(({ topic, fits }) => (!topic || run.canAnswer(topic)) && (!fits || fits(run)));
 
-/** The open view; default: the ring. */
+/** Return the view that is currently open. The default is the ring. */
 export const viewIn = (run: Run): View =>
   viewsOf(run).find(({ name, includes }) => name === run.focus.tab || includes?.name === run.focus.tab) ?? VIEWS[0]!;

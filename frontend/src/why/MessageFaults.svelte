@@ -1,11 +1,11 @@
 <script lang="ts">
-  /** Buttons that play the run again with another fate for the explained message. */
+  /** Buttons that repeat the run with the explained message lost, delayed or duplicated. */
   import type { Run } from "../run/run.svelte";
   import type { Explanation } from "../wire";
 
   let { run, explanation }: { run: Run; explanation: Explanation } = $props();
 
-  /** In the order of `Explanation.faults`. */
+  /** The button labels, in the same order as `Explanation.faults`. */
   const LABELS = ["Lose it", "Delay it", "Duplicate it"];
   const tick = $derived(explanation.steps[0]?.tick ?? 0);
 </script>

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The same tick of the run without the cause. */
+  /** Shows the ring at the same tick of a second run, from which the explanation's root causes have been removed. */
   import { onDestroy } from "svelte";
   import Cells from "../ring/Cells.svelte";
   import Picture, { type Moment } from "../ring/Picture.svelte";
@@ -21,19 +21,22 @@
   }: {
     run: Run;
     explanation: Explanation;
-    /** The key and the operation that the picture of the run itself shows. */
+    /** The key that the picture of the original run shows. `operation` is likewise from the original run. */
     key: string | null;
     operation: OperationView | null;
   } = $props();
 
-  /** A line is named if there are at most so many. */
+  /** The caption quotes the removed scenario lines only if there are at most this many. */
   const MAX_LINES = 3;
-  /** Ticks within which nearly every operation has timed out. */
+  /** How many ticks to look ahead for an operation's outcome. Nearly every operation ends or times out by then. */
   const LOOK_AHEAD = 100;
 
   const text = $derived(explanation.other_run!);
   const lines = $derived(explanation.without ?? []);
-  /** A person knows an action of their own by their click, and may never have seen its line. */
+  /**
+   * The removed lines that the user injected. The caption calls them "your action", because the user clicked a button
+   * and may never have seen the line.
+   */
   const own = $derived(run.info!.injected.filter(({ tick, text }) => lines.includes(`AT ${tick} ${text}`)));
   const preview = new LatestQuery((tick, signal) => run.source.preview(text, Number(tick), signal), { cacheSize: 20 });
   $effect(() => preview.request(String(run.cursor)));
@@ -56,15 +59,18 @@
       ringAttributes: run.ringAttributes,
     };
   });
-  /** Its number may differ, if the cause is another operation. */
+  /**
+   * Return whether an operation of the second run corresponds to `operation`. Transaction numbers cannot be compared,
+   * because they shift if a removed line was an operation.
+   */
   const isTwin = ({ started, kind, key }: OperationView) =>
     started === operation?.started && kind === operation.kind && key === operation.key;
   const twinSoFar = $derived(moment?.operations.find(isTwin) ?? null);
 
-  // If the operation has ended but its twin still waits, the difference is how the twin ends, so we look ahead.
+  // If the operation has ended but its counterpart in the second run has not, we look ahead to show how that one ends.
   const isBehind = $derived(operation?.outcome != null && twinSoFar?.outcome === null);
   const later = new LatestQuery((tick, signal) => run.source.preview(text, Number(tick), signal), { cacheSize: 20 });
-  // A saved run has no later snapshot, but each of its previews has the whole history.
+  // A saved run cannot compute a later snapshot. It does not need to, because its previews contain the whole history.
   $effect(() =>
     later.request(isBehind && !run.source.offline ? `${Math.min(run.ticks, run.cursor + LOOK_AHEAD)}` : null),
   );

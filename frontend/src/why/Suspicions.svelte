@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The observers that suspect or have removed a peer, each with a *Why?*. */
+  /** Lists the members that suspect `peer` or have removed it, with a "Why?" button for each. */
   import { ageOf, blockOf } from "../run/peers";
   import type { Run } from "../run/run.svelte";
   import { plural } from "../run/phrasing";

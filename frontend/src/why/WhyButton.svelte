@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Button that opens an explanation; absent if there is none. */
+  /** A button that opens the explanation for `question`. It is hidden if the run cannot answer that question. */
   import type { Run } from "../run/run.svelte";
 
   let {
@@ -13,10 +13,11 @@
     run: Run;
     question: string;
     text?: string;
-    /** For screen readers: `about` follows the text, `label` replaces it. */
+    /** Text that screen readers read after `text`, to say what the button is about. */
     about?: string;
+    /** The button's tooltip. Screen readers read it instead of `text`. */
     label?: string;
-    /** One of many, about nothing that went wrong. */
+    /** Whether to use a subtle style, for long lists of buttons about events that are not problems. */
     quiet?: boolean;
   } = $props();
 </script>

@@ -1,5 +1,9 @@
 <script lang="ts">
-  /** The explanation: a headline, on the stage its pictures, and the steps from the root cause to the effect. */
+  /**
+   * Shows the answer to a "Why?" question: a headline, and the steps from the root cause to the effect.
+   *
+   * When the panel fills the page, it also shows pictures of the ring.
+   */
   import { onDestroy, tick, untrack } from "svelte";
   import DebugHere from "../cpp/DebugHere.svelte";
   import { atTurn } from "../cpp/looks";
@@ -15,29 +19,34 @@
   import { decidingMoment } from "./subjects";
   import WhyPictures from "./WhyPictures.svelte";
 
-  /** `isStage`: it has the whole page; otherwise it is a column beside a diagram. */
+  /** `isStage` is true if the panel fills the page, and false if it is a column next to a diagram. */
   let { run, isStage = false, onclose }: { run: Run; isStage?: boolean; onclose: () => void } = $props();
 
-  /** A longer headline is set in smaller letters. In characters. */
+  /** A headline with more characters than this gets a smaller font. */
   const LONG = 150;
 
-  /** How much of the steps that are not open is shown: the first of these with which the whole chain is in sight. */
+  /**
+   * The styles for the list of steps, from the most spacious to the most compact. We use the first in which all steps
+   * fit.
+   */
   const FOLDS = ["whole", "tight", "two-lines", "one-line"];
 
-  /** On a phone, pixels that stay visible of the step before the open one. */
+  /** On a phone, where steps scroll sideways, this many pixels of the previous step stay visible. */
   const PEEK = 24;
 
   const PART_LABELS = { root: "root cause", cause: "", missing: "", effect: "the effect" };
   let panel: HTMLElement | undefined = $state();
   let [roomWidth, roomHeight] = $state([0, 0]);
   const { why } = $derived(run);
-  /** The id of the message that the question is about; it goes into a command, so only if it is one. */
+  /**
+   * The id of the message that the question is about, if any. The pattern is strict because the id goes into a command.
+   */
   const message = $derived(/^message=(\d+[ms]\d+(\+\d+)?)$/.exec(run.focus.why ?? "")?.[1]);
   const steps = $derived(why.answer?.steps ?? []);
-  /** The explanations in a run that an earlier release has saved have no headline. */
+  /** Runs saved by older releases have explanations without a headline, so we fall back to the full answer. */
   const headline = $derived(why.answer?.headline || why.answer?.answer || "");
   let isUnfolded = $state(false);
-  /** A diagram refers to the steps by their numbers, so beside it they are never folded. */
+  /** Whether the steps are visible. Next to a diagram they always are, because the diagram shows their numbers. */
   const hasSteps = $derived(isUnfolded || !isStage);
 
   $effect(() => {
@@ -49,7 +58,7 @@
   });
   onDestroy(() => run.why.request(null));
 
-  // After a question, show the deciding moment; after opening a link with a tick, keep that tick.
+  // When an answer arrives, go to its deciding tick, unless the user came through a link that names a tick.
   $effect(() => {
     if (!steps.length) return;
     untrack(() => {
@@ -57,7 +66,7 @@
       if (!run.isMomentShown) run.openStep(moment.step, moment.tick);
     });
   });
-  // The open step stays in sight, also when the picture arrives and takes its room.
+  // Keep the open step visible, even when the picture loads and changes the available space.
   $effect(() => {
     void [roomWidth, roomHeight, steps, hasSteps, run.shown?.tick];
     const list = panel?.querySelector("ol");
@@ -68,20 +77,21 @@
     else if (chosen) list.scrollLeft += chosen.getBoundingClientRect().x - list.getBoundingClientRect().x - PEEK;
   });
 
-  // Keyboard users get to each new explanation, and back to the button afterwards.
+  // For keyboard users, move the focus to each new explanation, and back to the opening button afterwards.
   const opener = document.activeElement;
   $effect(() => {
     void run.focus.why;
     panel?.focus();
   });
-  // The stage hides the button, which takes no focus before it is shown again. A step into the past may have removed it.
+  // The full-page panel hides the opening button, so we wait until it is visible again before we focus it. The button
+  // may also be gone, if the user has moved the cursor to an earlier tick.
   onDestroy(async () => {
     await tick();
     if (opener instanceof HTMLElement && opener.isConnected) opener.focus();
     await takeFocus();
   });
 
-  // Replaying a large run takes a while.
+  // Replaying a large run takes a while, so we show the seconds elapsed.
   let seconds = $state(0);
   $effect(() => {
     if (why.answer || why.problem) return;
@@ -92,7 +102,7 @@
     };
   });
 
-  /** Up and down move through the steps, and the cursor with them. */
+  /** Open the previous or next step on the up and down arrow keys, and close the panel on Escape. */
   function onKey(event: KeyboardEvent) {
     const direction = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (!direction && event.key !== "Escape") return;
@@ -198,7 +208,7 @@
                   <DebugHere {run} options={atTurn(step.tick, step.peers[0])} label="Debug peer {step.peers[0]} here" />
                 {/if}
                 {#if isStage && run.step !== i}
-                  <!-- Only the open step offers its messages. -->
+                  <!-- In the full-page panel, only the open step shows links to its messages. -->
                 {:else if step.messages.length === 1}
                   {@render follow(step.messages[0]!, "Follow this message")}
                 {:else if step.messages.length}
@@ -363,7 +373,7 @@
   .stage .long {
     font-size: clamp(1rem, 1.35cqw, 1.375rem);
   }
-  /* The steps scroll, so that the notes on what to do stay in sight. */
+  /* Only the steps scroll, so that the advice below them stays visible. */
   .stage .steps {
     display: flex;
     flex-direction: column;
@@ -400,7 +410,7 @@
   .stage li {
     padding-bottom: 0.375rem;
   }
-  /* A long chain is folded as far as it has to be; a step unfolds when it is opened. */
+  /* A long list of steps is made more compact until it fits (see `FOLDS`). The open step is always shown in full. */
   .stage ol:global(:not([data-fold="whole"])) li br {
     display: none;
   }
@@ -422,11 +432,11 @@
     --lines: 1;
   }
   @media (min-width: 761px) {
-    /* A step changes the pictures, so they stay in sight beside it. */
+    /* Opening a step changes the pictures, so they stay visible next to the steps. */
     .stage.unfolded {
       grid-template: "top top" auto "steps pictures" minmax(0, 1fr) / clamp(16rem, 38%, 38rem) minmax(0, 1fr);
     }
-    /* One ring leaves room for whole sentences. */
+    /* With only one ring, the steps can have a wider column. */
     .stage.unfolded:not(:has(:global([data-other-run], [data-side]))) {
       grid-template-columns: clamp(16rem, 44%, 50rem) minmax(0, 1fr);
     }
@@ -450,7 +460,7 @@
     .stage .top > button {
       grid-area: 1 / 2;
     }
-    /* The steps lie side by side, each of them whole, so that a picture stays in sight above. */
+    /* The steps are full cards in a horizontal row, so that a picture stays visible above them. */
     .stage ol {
       display: flex;
       gap: 0.5rem;

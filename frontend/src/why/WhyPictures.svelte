@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The picture of the open step of an explanation, and beside it the same tick without the cause. */
+  /** Shows the ring at the open step of an explanation, next to the same tick of a run without the root cause. */
   import Cells from "../ring/Cells.svelte";
   import { collectMarksInSight } from "../ring/legend/inSight.svelte";
   import Legend from "../ring/legend/Legend.svelte";
@@ -13,7 +13,7 @@
   let { run, explanation }: { run: Run; explanation: Explanation | null } = $props();
 
   const tick = $derived(lastTickOf(run.shown!.tick));
-  /** The picture is still that of another tick, which takes a while for C++ and in large groups. */
+  /** Whether the picture still shows another tick. Computing a tick takes a while for C++ and for large groups. */
   const isBehind = $derived(tick !== run.tick);
   const step = $derived(run.step === null ? undefined : explanation?.steps[run.step]);
   const { key, operation, peers } = $derived(
@@ -53,7 +53,7 @@
     gap: 0.75rem;
     height: 100%;
   }
-  /* A very low window scrolls to the cells rather than crush the ring. */
+  /* In a very short window, scroll to the table of cells instead of shrinking the ring. */
   .tall {
     grid-template-rows: minmax(25rem, 1fr);
     overflow: hidden auto;

@@ -1,4 +1,4 @@
-/** What the picture of an explanation is about. */
+/** Chooses the tick, key, operation and peers that the picture of a "Why?" explanation shows. */
 import type { Explanation, ExplanationStep, OperationView } from "../wire";
 
 export interface Subjects {
@@ -7,7 +7,12 @@ export interface Subjects {
   readonly peers: readonly number[];
 }
 
-/** Return the subjects of a step, or else of the explanation. `operations`: as of `tick`. */
+/**
+ * Return the key, operation and peers to highlight for a step of an explanation.
+ *
+ * The step's operation has priority over the explanation's, but the explanation's key has priority over the step's.
+ * `operations` must be in their state as of `tick`.
+ */
 export function subjectsOf(
   explanation: Explanation | null,
   step: ExplanationStep | undefined,
@@ -19,13 +24,18 @@ export function subjectsOf(
   const key = fact && "key" in fact ? fact.key : null;
   const find = (number?: number | null) => operations.find(({ transaction }) => transaction === number);
   const explained = find(explanation?.transaction);
-  // An operation that has ended before would distract from a step about something else.
+  // Hide the explained operation once it has ended, because it would distract from a step about something else.
   const isCurrent = explained && (explained.ended === null || explained.ended >= tick || tick === explanation!.tick);
   const operation = find(own) ?? (isCurrent ? explained : null);
   return { key: explanation?.key || key || operation?.key || null, operation, peers: step?.peers ?? [] };
 }
 
-/** Return the deciding tick, and the last step up to it. An operation is shown with its end, which may be later. */
+/**
+ * Return the tick to show when an explanation opens, and the index of the step to open.
+ *
+ * The step is the last one up to the explanation's deciding tick. The returned tick is the deciding tick, or the end of
+ * the explained operation if that is later.
+ */
 export function decidingMoment(
   { steps, tick, transaction }: Explanation,
   operations: readonly OperationView[],

@@ -1,19 +1,22 @@
 <script lang="ts">
-  /** The marks that are in sight. Each explains itself when it is pointed at, touched or focused. */
+  /** The legend of the symbols that a ring currently shows. Each entry has a tooltip on hover, touch or focus. */
   import { arrowStep } from "../../ui/keyboard";
   import type { LegendEntry } from "./entries";
   import Symbol from "./Symbol.svelte";
 
-  /** `notes`: remarks after the entries. */
+  /** `notes` are plain texts to show after the entries. */
   let { entries, notes = [] }: { entries: readonly LegendEntry[]; notes?: readonly string[] } = $props();
   const id = $props.id();
 
   /** The entry whose tooltip is open. */
   let open: LegendEntry | null = $state.raw(null);
-  /** While a person reads the legend, its entries stay, so that none moves away from the pointer or the focus. */
+  /**
+   * The entries as they were when the mouse or the keyboard focus entered the legend. They stay frozen meanwhile, so
+   * that no entry moves away while the user reads it.
+   */
   let [pointedAt, focusedAt] = $state<(readonly LegendEntry[] | null)[]>([null, null]);
   const shown = $derived(pointedAt ?? focusedAt ?? entries);
-  /** All entries are one tab stop: the open one, else the first. */
+  /** The entry that the Tab key focuses: the open entry, or else the first. All entries share one tab stop. */
   const tabStop = $derived((shown.find(({ name }) => name === open?.name) ?? shown[0])?.name);
 
   // The legend keeps its greatest height so far, so that the ring does not grow and shrink as marks come and go.
@@ -35,7 +38,7 @@
   }
 
   function point({ pointerType }: PointerEvent, entry: LegendEntry | null) {
-    // A finger leaves as soon as it is lifted, so a touch counts as a click.
+    // A touch fires `pointerleave` as soon as the finger is lifted, so we leave it to the click handler.
     if (pointerType === "touch") return;
     open = entry;
     pointedAt = entry && shown;

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** A mark of the ring, drawn small for the legend. */
+  /** Draws a small version of one of the ring's symbols for the legend. */
   import FaultIcon from "../../ui/FaultIcon.svelte";
   import MarkGlyph from "../MarkGlyph.svelte";
   import PeerGlyph from "../PeerGlyph.svelte";

@@ -1,4 +1,4 @@
-/** What each mark of a ring means, and which marks a ring has in sight. */
+/** The texts of the ring's legend, and functions that select the entries for the symbols that a ring shows. */
 import type { FollowedKey } from "../../run/followedKey";
 import { HELD, isUnnamed, type MessageRole, roleNames } from "../../run/messages";
 import type { PeerAppearance, Status } from "../../run/peers";
@@ -7,7 +7,7 @@ import { type FaultImpact, MAX_DETAILED, type NodeInfo } from "../../wire";
 import type { Flight } from "../flights";
 import type { PeerMark } from "../peerMarks";
 
-/** Marks that are neither a peer, nor a round mark beside one, nor a message or a fault. */
+/** The name of a symbol that the legend draws as a simple SVG path, such as the position of a key or a repair arrow. */
 export type Shape = keyof typeof SHAPES;
 
 export type LegendSymbol =
@@ -18,10 +18,10 @@ export type LegendSymbol =
   | { readonly fault: FaultImpact };
 
 export interface LegendEntry {
-  /** Identifies the entry. An element of the ring refers to it by `data-legend`. */
+  /** The unique name of the entry. An element of the ring refers to it in its `data-legend` attribute. */
   readonly name: string;
   readonly label: string;
-  /** The sentences of its tooltip. */
+  /** The text of the entry's tooltip. */
   readonly help: string;
   readonly symbol: LegendSymbol;
 }
@@ -40,7 +40,7 @@ const STATUSES: Readonly<Record<Status, Words>> = {
   self: ["observer", "The ring shows the member list of this peer, which may be wrong."],
   unlisted: ["on another side", "This peer is on another side of the split."],
 };
-/** In the local view of an observer, these discs mean something else. */
+/** The texts that replace those in `STATUSES` while the ring shows one observer's member list. */
 const LOCAL_STATUSES: Readonly<Partial<Record<Status, Words>>> = {
   alive: ["listed", "The observer lists this peer."],
   suspected: ["suspected", "The observer still lists this peer, but suspects that it has crashed."],
@@ -120,7 +120,11 @@ export function entryNameOf({ status, tint, isFaded }: PeerAppearance): string {
   return isFaded ? "faded" : tint ? `tint ${tint.word}` : "peer alive";
 }
 
-/** `isLocalView`: the appearances are what one observer lists. */
+/**
+ * Return the legend entries for the statuses, colours, timers and speeds that occur among the peers.
+ *
+ * @param isLocalView Whether `appearances` show one observer's member list instead of the actual state.
+ */
 export function peerEntries(appearances: readonly PeerAppearance[], isLocalView: boolean): LegendEntry[] {
   const statuses = new Set<Status>();
   const tints = new Map<string, NonNullable<PeerAppearance["tint"]>>();
@@ -130,9 +134,10 @@ export function peerEntries(appearances: readonly PeerAppearance[], isLocalView:
   for (const { status, suspicion, tint, hasLook, arc, pace = 1, isFaded } of appearances) {
     if (status !== "alive" || !tint) statuses.add(status);
     if (suspicion) statuses.add("suspected");
-    // A look has its own label, unless the group is too large for labels.
+    // A peer with a `_look_` has a label that explains its colour, unless the group is too large for labels.
     if (tint && (!hasLook || appearances.length > MAX_DETAILED)) tints.set(tint.word, tint);
     if (arc) timers.add(arc.call.split("(")[0]!);
+    // A pace of 0 means paused. All slow peers share one entry, whose symbol is drawn with a pace of 3.
     if (pace !== 1) paces.add(pace && 3);
     hasFaded ||= Boolean(isFaded) && status === "alive";
   }
@@ -170,17 +175,18 @@ export function peerEntries(appearances: readonly PeerAppearance[], isLocalView:
   ];
 }
 
-/** The marks of faults are left to `faultEntries`. */
+/** Return one legend entry for each kind of mark in `marks`, except for faults, which `faultEntries` handles. */
 export const markEntries = (marks: readonly PeerMark[]): LegendEntry[] =>
   Object.entries(PEER_MARKS).flatMap(([name, words]) => {
     const mark = marks.find(({ legend }) => legend === name);
     return mark ? entry(name, words, { mark }) : [];
   });
 
+/** Return the legend entries of the shapes that have a truthy value in `isDrawn`. */
 export const shapeEntries = (isDrawn: Readonly<Partial<Record<Shape, unknown>>>): LegendEntry[] =>
   (Object.keys(SHAPES) as Shape[]).filter((shape) => isDrawn[shape]).map(shapeEntry);
 
-/** Return which of the shapes for copies a followed key has. */
+/** Return which symbols the ring draws for a followed key's copies and repairs, as input for `shapeEntries`. */
 export const shapesOfCopies = ({ copies, repairs }: FollowedKey): Partial<Record<Shape, boolean>> => ({
   ...Object.fromEntries(
     copies.filter(({ state, value }) => state !== "gone" || value).map(({ state }) => [state, true]),
@@ -188,17 +194,18 @@ export const shapesOfCopies = ({ copies, repairs }: FollowedKey): Partial<Record
   repair: repairs.length > 0,
 });
 
+/** Return one legend entry for each distinct fault effect. */
 export const faultEntries = (effects: readonly FaultImpact[]): LegendEntry[] =>
   [...new Set(effects)].map((does) => entry(does, FAULTS[does] ?? [does, "An active fault."], { fault: does }));
 
 /** A kind of message stays in the legend for this many ticks after it was drawn, so that the legend does not flicker. */
 const LINGER_TICKS = 12;
 
-/** Remembers which kinds of messages one ring has drawn lately. */
+/** Tracks which kinds of messages a ring has drawn within the last `LINGER_TICKS` ticks. */
 export class RecentMessages {
   private readonly lastDrawn = new Map<string, number>();
 
-  /** Note the messages that are drawn at `tick`, and return the entries of all recent ones. */
+  /** Record the messages that are drawn at `tick`, and return the legend entries for all recently drawn kinds. */
   entries(flights: readonly Flight[], tick: number, node: NodeInfo | null): LegendEntry[] {
     for (const { role, kind, fate } of flights) {
       this.lastDrawn.set(node && role !== "gossip" ? `own ${kind}` : role, tick);

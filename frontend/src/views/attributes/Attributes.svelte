@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The attributes of a user's node: over time, or at the cursor as a table. */
+  /** Shows the attributes of a user's node, either as plots over time or as a table of the values at the cursor. */
   import { attributeAt, attributeNames } from "../../run/attributes";
   import type { Cursor } from "../../run/cursor.svelte";
   import { isUp, stateLabel } from "../../run/peers";
@@ -13,7 +13,7 @@
     time = run,
   }: {
     run: Run;
-    /** The cursor that a click moves. */
+    /** The time cursor that a click on a plot moves. By default this is the run's cursor. */
     time?: Cursor;
   } = $props();
 

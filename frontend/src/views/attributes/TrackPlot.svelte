@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** One attribute over time: a lane for each peer if it has words, else a line for each. */
+  /** Plots one attribute over time. Each peer gets a coloured lane for text values, or a step line for numbers. */
   import { clip, groupBy, peersByValue, type Track, valueText } from "../../run/attributes";
   import type { Cursor } from "../../run/cursor.svelte";
   import { joinWords } from "../../run/phrasing";
@@ -12,9 +12,9 @@
 
   let { run, track, time }: { run: Run; track: Track; time: Cursor } = $props();
 
-  /** In pixels: the margins, a lane with text, all lanes at most, a plot of lines, a character. */
+  /** The margins around the plot, in pixels. */
   const [LEFT, RIGHT, TOP, BOTTOM, LANE, LANES, PLOT, CHARACTER] = [44, 16, 6, 22, 18, 288, 64, 7.5];
-  /** Values in the caption, and peers named for each. */
+  /** The caption lists at most this many values, and at most this many peers for each value. */
   const MAX_NAMED = 4;
 
   let outerWidth = $state(0);
@@ -41,7 +41,7 @@
   const tickAt = (pixels: number) => zoom.valueAt((pixels / scale.value - LEFT) / inner);
   const y = (value: number) => (height * (most - value)) / (most - least);
 
-  /** The values at the cursor, the rarest first. */
+  /** The caption text, which lists the values at the cursor and the peers that have them, starting with the rarest. */
   const now = $derived.by(() => {
     const groups = peersByValue(run.shown!, track.name, run.tracks).sort(([, a], [, b]) => a.length - b.length);
     const who = (some: number[]) =>

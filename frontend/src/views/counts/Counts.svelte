@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Numbers of messages, members and copies per tick, as plots or as a table. */
+  /** Shows the number of messages, members and copies in each tick, as plots or as a table. */
   import type { Run } from "../../run/run.svelte";
   import Chart from "../../ui/Chart.svelte";
   import { countPoints } from "../../ui/chartShapes";
@@ -14,7 +14,7 @@
     ["members", "Members and suspicions"],
     ["copies", "Copies of keys"],
   ] as const;
-  /** Title, series, plot and colour. */
+  /** Each row has the title of a count, its field in `run.model.series`, the plot that shows it, and its colour. */
   const COUNTS = [
     ["Sent", "sent", "traffic", "reply"],
     ["Received", "received", "traffic", "alive"],

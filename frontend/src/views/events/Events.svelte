@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Events and operations up to the cursor. Each line leads to its tick, and to its explanation. */
+  /** Lists the events and operations up to the cursor. Each line links to its tick, and many have a "Why?" button. */
   import { untrack } from "svelte";
   import { MediaQuery, SvelteMap } from "svelte/reactivity";
   import { describeVotes, failureReason, matches, type Vote, votes, votesMislead } from "../../run/history";
@@ -13,28 +13,28 @@
   import { chooseLines, type FeedLine, feedEvents, feedLines, ofOperation } from "./feed";
   import OperationField from "./OperationField.svelte";
 
-  /** `onlyOperations`: for a lesson, which has no field to send one. */
+  /** `onlyOperations` hides all other events and the field for sending operations. Lessons use it. */
   let {
     run,
     compact = false,
     onlyOperations = false,
   }: { run: Run; compact?: boolean; onlyOperations?: boolean } = $props();
 
-  /** The most lines of the enlarged list. */
+  /** The maximum number of lines in the enlarged list. */
   const MAX_LINES = 500;
-  /** In lines of text: the room of the list where the page scrolls, so that it has no height of its own. */
+  /** The height of the compact list on a phone, in lines. There the whole page scrolls, so nothing else limits it. */
   const SCROLLING_ROOM = 10;
   const VOTE_SYMBOLS: Record<Vote, string> = { yes: "●", no: "✕", replied: "◐", late: "◌", waiting: "○" };
   const isPhone = new MediaQuery("max-width: 760px");
 
   let list: HTMLElement | undefined = $state();
   let [width, height] = $state([0, 0]);
-  /** The heights of lines that have been drawn, by their text. A line wraps, so its height is not known before. */
+  /** The measured height of each rendered line, by its text. Lines can wrap, so heights are not known in advance. */
   const heights = new SvelteMap<string, number>();
   const lineHeight = $derived(24 * scale.value);
 
   const words = $derived(compact ? "" : run.focus.words.trim());
-  // Values of their own, so that the events are collected again only when one of these changes.
+  // This is a separate derived value, so that the events are not collected again when other parts of `run.info` change.
   const injected = $derived(run.info!.injected);
   const events = $derived(
     onlyOperations
@@ -56,7 +56,7 @@
     const room = isPhone.current ? SCROLLING_ROOM * lineHeight : height;
     const heightOf = ({ text }: FeedLine) => heights.get(text) ?? lineHeight;
     const fitting = chooseLines(all, room, heightOf);
-    // The number of hidden lines needs a line of its own.
+    // If some lines are hidden, reserve one line for the "more events" button.
     return fitting.length < all.length ? chooseLines(all, room - lineHeight, heightOf) : fitting;
   });
   const newestOwn = $derived(lines.find(({ isOwn }) => isOwn));
@@ -74,14 +74,14 @@
     }
   });
 
-  /** Such as "through peer 3: 1 answered, 2 needed". */
+  /** Return a text such as "sent through peer 3 at tick 60", with the written value and the reason for a failure. */
   function detailsOf(operation: OperationView): string {
     const written = meaningOf(operation).stores ? `${operation.value}, ` : "";
     const reason = hasFailed(operation) ? `: ${failureReason(run.node ? { ...operation, quorum: 0 } : operation)}` : "";
     return `${written}sent through peer ${operation.coordinator} at tick ${operation.started}${reason}`;
   }
 
-  /** A line keeps its element, and so the focus, while others come and go. Equal lines are numbered. */
+  /** A stable key for each line, so that it keeps its DOM element and focus when the list changes. */
   const keys = $derived.by(() => {
     const seen = new Map<string, number>();
     return lines.map(({ tick, text, operation }) => {
@@ -108,7 +108,10 @@
       bind:value={run.focus.words}
     />
   {/if}
-  <!-- *Why?* hides the list. It keeps its last size then, so that the button that has opened *Why?* stays in it. -->
+  <!--
+    The "Why?" panel hides this list, which makes its size 0. We keep the previous size, so that the button that opened
+    the panel stays in the list.
+  -->
   <div
     class="room"
     bind:clientWidth={null, (now) => (width = now || width)}
@@ -180,7 +183,7 @@
     flex-direction: column;
     gap: 0.375rem;
   }
-  /* The list gets its height from the column, and not from its lines, which depend on that height. */
+  /* The height must come from the column and not from the lines, because the number of lines depends on it. */
   @media (min-width: 761px) {
     .compact {
       height: 100%;
@@ -191,7 +194,7 @@
       overflow: hidden auto;
       scrollbar-width: thin;
     }
-    /* If the faults alone are too many to fit, the list scrolls, and these two stay in sight. */
+    /* If even the required lines do not fit, the list scrolls, and these two elements stay visible. */
     .more,
     li.pinned {
       position: sticky;
@@ -243,7 +246,7 @@
     color: var(--text);
     line-height: 1.125rem;
   }
-  /* The headline has the Why? that matters now. A line offers its own to whoever points at it. */
+  /* The headline already has the most important "Why?" button, so a line shows its button only on hover or focus. */
   @media (hover: hover) {
     li {
       position: relative;
@@ -268,7 +271,7 @@
     -webkit-line-clamp: 3;
     line-clamp: 3;
   }
-  /* The shape repeats the colour. */
+  /* Each tone also has its own shape, so that nobody has to rely on the colour. */
   i {
     height: 0.5rem;
     margin-top: 0.3125rem;

@@ -1,5 +1,7 @@
 <script lang="ts">
-  /** A field that sends a client operation, typed as on a line of a scenario. */
+  /**
+   * A text field for sending a client operation, in the same syntax as in a scenario, such as `create coffee black`.
+   */
   import { exampleOf, OPERATION_KINDS, quote, withWord, wordsOf } from "../../run/peerActions";
   import { joinWords } from "../../run/phrasing";
   import type { Run } from "../../run/run.svelte";
@@ -18,7 +20,7 @@
       ? exampleOf(workload, kinds[0]!, key).join(" ")
       : `${kinds[0]} coffee${OPERATIONS[kinds[0] as OperationKind]?.stores ? " black" : ""}`,
   );
-  // An empty field stands for what it shows.
+  // Submitting an empty field sends the example that the placeholder shows.
   const line = $derived(text.trim() || example);
   const words = $derived(wordsOf(line));
   const kind = $derived(kinds.find((one) => one === words[0]?.toLowerCase()));

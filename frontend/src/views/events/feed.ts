@@ -1,4 +1,10 @@
-/** The events of a run in plain words, the newest first. Many of one kind are one line. */
+/**
+ * Turns a run's history into the lines of the event list.
+ *
+ * 1. `feedEvents` converts timeline marks, operations and property changes into events with a text.
+ * 2. `feedLines` merges similar events that are close in time into one line, which is called a crowd.
+ * 3. `chooseLines` selects the most important lines that fit into the available space.
+ */
 import { groupBy } from "../../run/attributes";
 import { findAllJoined } from "../../run/detection";
 import { type Ending, endingOf, OUTCOME_WORDS } from "../../run/operations";
@@ -7,36 +13,43 @@ import type { Judged } from "../../run/results";
 import { whyOperation } from "../../run/questions";
 import type { ActionInfo, Lane, Mark, MarkKind, OperationView, PropertyChange } from "../../wire";
 
+/** One line of the event list. It describes a single event or a group of similar events. */
 export interface FeedLine {
   readonly tick: number;
   readonly text: string;
-  /** `fault`: injected on purpose, and so not `bad`. */
+  /**
+   * Selects the line's colour and icon. Faults are injected on purpose, so they have their own tone instead of "bad".
+   */
   readonly tone: "good" | "fault" | "doubtful" | "bad" | "plain";
-  /** Its question for *Why?*; empty: there is none. */
+  /** The question that the line's "Why?" button opens, or an empty string if it has no button. */
   readonly why: string;
-  /** The operation that it tells of; in a crowd the first. */
+  /** The operation that the line describes. If the line merges several operations, this is the first. */
   readonly operation?: OperationView;
+  /** Whether the line merges several similar events. */
   readonly isCrowd?: boolean;
-  /** A fault, or the end of one. Other lines are its effects, so it is never left out for them. */
+  /** Whether this is a fault or the end of a fault. Such lines explain the others, so `chooseLines` prefers them. */
   readonly isFault?: boolean;
-  /** The user has injected it. */
+  /** Whether the user injected this action during the run. */
   readonly isOwn?: boolean;
 }
 
-/** One event. Those of one `kind` that follow closely become one line, which `many` words, if they are at least `least`. */
+/** A single event, with the rules for merging it with similar events into one line. */
 export interface FeedEvent extends FeedLine {
+  /** Only events of the same kind are merged. */
   readonly kind: string;
+  /** The minimum number of events that are merged into one line. */
   readonly least: number;
+  /** Returns the text of the merged line. */
   readonly many: (events: readonly FeedEvent[]) => string;
-  /** The peer, or the kind of operation. */
+  /** The peer that the event is about, or for an operation, its kind. */
   readonly subject: string | number | null;
 }
 
-/** Events that are more ticks apart than this do not share a line. */
+/** Consecutive events are merged only if they are at most this many ticks apart. */
 const MAX_GAP = 5;
-/** More peers than this are counted, not named. */
+/** A line names at most this many peers. If there are more, it gives only their number. */
 const MAX_NAMED = 4;
-/** Copies that are missing for fewer ticks are a write under way, not a repair. */
+/** A repair is reported only if copies were missing for this many ticks. A shorter gap is a write in progress. */
 const MIN_REPAIR = 8;
 
 const TONES: Record<Lane, FeedLine["tone"]> = {
@@ -77,7 +90,7 @@ function isOwnOperation({ started, kind, key }: OperationView, own: OwnActions):
 
 type Wording = (peers: string, isOne: boolean, isInjected: boolean) => string;
 
-/** Kinds of marks that come in crowds, with their short form for one peer or several. */
+/** The wording for kinds of marks that often occur for many peers at once, such as "peers 2 and 3 crash". */
 const CROWDS: Partial<Record<MarkKind, Wording>> = {
   crashed: (peers, isOne, isInjected) =>
     isInjected ? `you crash ${peers}` : `${peers} ${isOne ? "crashes" : "crash"}`,
@@ -86,7 +99,7 @@ const CROWDS: Partial<Record<MarkKind, Wording>> = {
   removed: (peers) => `all have removed ${peers}`,
 };
 
-/** The headline describes a wait in full, with what ends it. The list only dates it, and names the peers. */
+/** Return a short text for a mark of kind "wait", or "" if there is none. The page's headline has the full text. */
 function describeWait({ tick, detail }: Mark, properties: readonly PropertyChange[]): string {
   if (detail === "durability") return "Only crashed peers have a write";
   const change = properties.find((one) => one.name === detail && one.tick === tick + 1);
@@ -98,7 +111,7 @@ const withoutStop = (text: string): string => (text.endsWith(".") ? text.slice(0
 function ofMark(mark: Mark, properties: readonly PropertyChange[], own: OwnActions): FeedEvent {
   const { tick, lane, kind, detail, injected, count, peer, text, brief, why } = mark;
   const [isFault, isOwn] = [FAULTS.has(kind), isOwnMark(mark, own)];
-  // What a node says is the user's text, in which numbers are all that tells one sentence of a crowd from another.
+  // Texts from `Node.say` that differ only in their numbers count as the same kind, so that they can be merged.
   const variant = lane === "said" ? detail.replaceAll(/\d+/g, "#") : detail;
   const common = {
     tick,
@@ -109,9 +122,9 @@ function ofMark(mark: Mark, properties: readonly PropertyChange[], own: OwnActio
     isFault,
     isOwn,
   };
-  // A crash within a step has the handler as its detail, and a sentence of its own.
+  // A crash in the middle of a handler has that handler as its detail. It keeps its own sentence.
   const crowd = count > 1 || (kind === "crashed" && detail) ? undefined : CROWDS[kind];
-  // The guarantees tell of a violation, and the list only dates it.
+  // The list of guarantees has the details of a violation, so a short text is enough here.
   const dated =
     kind === "violated" ? `${capitalize(detail)} is violated` : kind === "wait" && describeWait(mark, properties);
   if (!crowd)
@@ -128,7 +141,10 @@ function ofMark(mark: Mark, properties: readonly PropertyChange[], own: OwnActio
   return { ...common, text: many([common]), least: 2, many };
 }
 
-/** Red is for an answer that is wrong. An operation without an answer fails no check and no guarantee by itself. */
+/**
+ * The tone of each way in which an operation can end. A timeout or loss is only "doubtful", because a missing answer by
+ * itself fails no check and violates no guarantee.
+ */
 const OPERATION_TONES: Record<Ending | "waiting", FeedLine["tone"]> = {
   success: "good",
   waiting: "plain",
@@ -139,7 +155,7 @@ const OPERATION_TONES: Record<Ending | "waiting", FeedLine["tone"]> = {
   wrong: "bad",
 };
 
-/** An operation stands at the tick of its end, and at that of its start while it waits. */
+/** Return the event for an operation. Its tick is the operation's end, or its start if it is still running. */
 export function ofOperation(operation: OperationView, { expected, wrong }: Judged, isOwn = false): FeedEvent {
   const { transaction, kind, key, request, started, ended } = operation;
   const end = ended === null ? "waiting" : wrong.has(transaction) ? "wrong" : endingOf(operation);
@@ -162,7 +178,7 @@ export function ofOperation(operation: OperationView, { expected, wrong }: Judge
   };
 }
 
-/** The group has formed, and each repair is complete. */
+/** Yield an event for the tick in which all peers have joined, and one for each completed repair. */
 function* ofRecoveries(properties: readonly PropertyChange[]): Iterable<FeedEvent> {
   const event = (tick: number, text: string): FeedEvent => ({
     tick: tick - 1,
@@ -196,7 +212,7 @@ export function feedEvents(
   injected: readonly ActionInfo[] = [],
 ): FeedEvent[] {
   const own = groupBy(injected, ({ tick }) => tick);
-  // What a peer says about its new role is better than what we can say.
+  // If a peer calls `Node.say` in the tick in which its role changes, its text replaces our generic line.
   const speakers = new Set(marks.flatMap(({ lane, tick, peer }) => (lane === "said" ? `${tick} ${peer}` : [])));
   const ofMarks = marks
     .filter(
@@ -207,18 +223,18 @@ export function feedEvents(
   const ends = operations
     .filter(({ ended }) => ended !== null)
     .map((one) => ofOperation(one, judged, isOwnOperation(one, own)));
-  // Within a tick, equal ends stand together, so that they can share a line.
+  // Within a tick, sort operations with the same outcome together, so that they can share a line.
   ends.sort((a, b) => a.tick - b.tick || a.kind.localeCompare(b.kind));
   return [...ofMarks, ...ends, ...ofRecoveries(properties)].sort((a, b) => a.tick - b.tick);
 }
 
 /**
- * Return the lines for the first `count` events, the newest first.
+ * Return the lines for the first `count` events, the newest first, with similar events merged.
  *
- * A crowd has the question of its first event, and the tick of its last.
+ * A merged line has the "Why?" question of its first event and the tick of its last event.
  */
 export function feedLines(events: readonly FeedEvent[], count: number): FeedLine[] {
-  /** Each with its newest event first. */
+  /** The groups of similar events. Each group has its newest event first. */
   const crowds: FeedEvent[][] = [];
   const open = new Map<string, FeedEvent[]>();
   for (let i = count - 1; i >= 0; i--) {
@@ -237,17 +253,19 @@ export function feedLines(events: readonly FeedEvent[], count: number): FeedLine
   return lines.sort((a, b) => b.tick - a.tick);
 }
 
-/** Endless churn has thousands of faults. Of the user's actions, and of other faults, this many are kept each. */
+/**
+ * How many of the user's actions, and how many other faults, are always listed. Churn can cause thousands of faults.
+ */
 const MAX_KEPT = 50;
-/** More red lines than this would leave no room for what has happened since. */
+/** At most this many red lines get priority, so that there is still space for newer events. */
 const MAX_RED = 4;
 
 /**
- * Choose the lines that fill `room`, and return them in their order. `sizeOf` returns the room that one line takes.
+ * Select the most important lines whose total size fits into `capacity`, and return them in their original order.
  *
- * Some lines are chosen even if they do not fit, so that the list has to scroll: the user's actions, the faults, and
- * the newest line. Then follow the newest wrong answer, the newest operation, the red lines, the newest operation
- * without an answer, and the others from the newest on.
+ * `lines` must be sorted newest first, and `sizeOf` returns the size of one line. The user's actions, the faults and
+ * the newest line are selected even if they do not fit. The remaining space is filled in this order: the newest red
+ * operation, the newest operation, other red lines, the newest operation without an answer, and then all other lines.
  */
 export function chooseLines(lines: readonly FeedLine[], room: number, sizeOf: (line: FeedLine) => number): FeedLine[] {
   const chosen = new Set([

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The test plan of the run: its checks and guarantees as of the cursor. Each leads to the tick that decides it. */
+  /** Shows the run's points, checks and guarantees as of the cursor. A click on a check goes to its deciding tick. */
   import { ASSIGNMENTS, ASSIGNMENT_IDS } from "../../run/submissions";
   import { checksOf, nextCheck, propertiesResult, scoreOf, whyCheck } from "../../run/results";
   import type { Run } from "../../run/run.svelte";
@@ -18,7 +18,10 @@
     hasGuarantees = true,
   }: { run: Run; compact?: boolean; hasGuarantees?: boolean } = $props();
 
-  /** Open checks, as they were when opened: they lead to an earlier tick, where they would be undecided. */
+  /**
+   * The expanded checks by id, as they were when the user clicked them. We keep these copies because the click moves
+   * the cursor back to a tick at which the check may still be undecided.
+   */
   let opened: Readonly<Record<string, Check>> = $state.raw({});
 
   const grade = $derived(run.grade);
@@ -37,17 +40,17 @@
   const guarantees = $derived(propertiesResult(run.verdicts));
   const next = $derived(nextCheck(grade));
 
-  /** Return the tick that decides a check, or that has decided it, in a word or two. */
+  /** Return a short text for when a check is decided, such as "at 120", "by 150" or "by end". */
   function whenText({ tick, passed }: Check): string {
     if (passed !== null) return tick === null ? "" : `at ${tick}`;
     return tick === null || tick >= run.info!.ticks - 1 ? "by end" : `by ${tick}`;
   }
 
-  /** Move the cursor to a check. One that is decided also opens or closes its evidence. */
+  /** Handle a click on a check: move the cursor to its tick, and expand or collapse its evidence if it is decided. */
   function select(check: Check) {
     if (check.passed === null) return run.goAheadTo(check.tick ?? run.ticks - 1);
     const { [check.id]: shown, ...others } = opened;
-    // Beside the ring, there is room for the evidence of one check.
+    // The compact panel next to the ring has space for the evidence of only one check.
     opened = shown ? others : { ...(compact ? {} : opened), [check.id]: check };
     if (!shown && check.tick !== null) run.goToMark(check.tick);
   }

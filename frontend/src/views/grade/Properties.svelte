@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The properties, with their verdicts at the cursor. */
+  /** Lists the guarantees (called properties in the code), and whether each holds at the cursor. */
   import { type PropertyRow, statusOf } from "../../run/history";
   import type { Run } from "../../run/run.svelte";
   import VerdictRow from "../../ui/VerdictRow.svelte";
@@ -10,7 +10,9 @@
 
   const STYLES = { holds: ["passed", "good"], open: ["pending", "quiet"], violated: ["failed", "bad"] } as const;
 
-  /** What each guarantee promises, in a few words. Those that are missing have a title that says it. */
+  /**
+   * A plain description of each guarantee for the compact list. A guarantee that is not listed here shows its title.
+   */
   const PROMISES: Readonly<Record<string, string>> = {
     replicas: "Keys are on their replicas",
     durability: "No confirmed write is lost",
@@ -23,7 +25,7 @@
     detection: "Crashes are noticed in time",
   };
 
-  /** Of the guarantees that are recovering, the one whose time runs out first. */
+  /** The guarantee with the earliest deadline, among those that still have time to recover. */
   const next = $derived(
     run.verdicts.filter(({ deadline }) => deadline !== null).toSorted((a, b) => a.deadline! - b.deadline!)[0],
   );
@@ -35,7 +37,7 @@
     return statusOf(row);
   }
 
-  /** A violation is called by its technical term, as in the events and in *Why?*. */
+  /** Return a guarantee's name. A violated guarantee uses its technical title, to match the events and "Why?". */
   const nameOf = ({ name, title, standing, before }: PropertyRow): string =>
     (compact && standing !== "violated" && !before && PROMISES[name]) || title;
 
@@ -45,7 +47,7 @@
     return `${(compact && row.brief) || row.text}${earlier}`;
   }
 
-  /** Show the tick of a verdict and its key, or else the tick at which it is due. */
+  /** Go to the guarantee's deadline if it is recovering. Otherwise go to its change of status, and select its key. */
   function show({ name, changedAt, key, deadline, before }: PropertyRow) {
     if (deadline !== null && !before) return run.goAheadTo(deadline);
     run.goTo(changedAt);

@@ -1,14 +1,14 @@
 /** Labels for the course's checks that fit on one line beside the ring. */
 import type { Check } from "../../wire";
 
-/** By the part of an id after its scenario, such as `join` in `single.join`. */
+/** Short names of the membership checks, by the part of the id after the scenario, such as `join` in `single.join`. */
 const OF_MEMBERSHIP: Readonly<Record<string, string>> = {
   join: "All peers join",
   completeness: "Crashed peers are removed",
   accuracy: "No live peer is removed",
 };
 
-/** By the number of the step in the tests of reads and updates. */
+/** The text to append to "Read" or "Update", by the number of the step in the course's read and update tests. */
 const OF_STEPS: Readonly<Record<string, string>> = {
   "2": ", 1 replica down",
   "3.1": ", 2 down: must fail",
@@ -24,6 +24,11 @@ export function shortNameOf({ id, title }: Check): string {
   return (verb && OF_STEPS[part] ? verb + OF_STEPS[part] : OF_MEMBERSHIP[part]) ?? title;
 }
 
-/** The course counts the log lines of an operation until the next one begins, so a check waits after its answer. */
+/**
+ * Return the note for the check that will be decided next.
+ *
+ * The course's grader counts an operation's log lines until the next operation begins. So a read or update check stays
+ * undecided after the answer has arrived, and its note explains why.
+ */
 export const describeNext = ({ id, tick }: Check): string =>
   /^(read|update)\./.test(id) ? `Next: counts the log until ${tick}` : "Next";

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** History of a key: its operations, and whether they are linearizable; as a diagram or a table. */
+  /** Shows the operations on one key and whether they are linearizable, as a diagram or as a table. */
   import { onDestroy, untrack } from "svelte";
   import { operationsAt } from "../../run/history";
   import { LatestQuery } from "../../run/latestQuery.svelte";
@@ -37,7 +37,7 @@
   });
 
   const keys = $derived(consistency.answer?.keys ?? []);
-  /** Default: the key with the worst verdict. */
+  /** The key to show: the selected key, or else the key with the worst verdict. */
   const key = $derived(selected ?? keys[0]?.key ?? null);
   const verdict = $derived(keys.find((one) => one.key === key) ?? null);
   const operations = $derived(run.model.operations.filter((operation) => operation.key === key));

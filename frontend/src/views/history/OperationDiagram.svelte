@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Operations on a key as bars over time. Numbers show their linearization, if there is one. */
+  /** Draws the operations on a key as bars over time. Numbers give their order in the linearization, if one exists. */
   import { tick } from "svelte";
   import { describeVotes } from "../../run/history";
   import type { Run } from "../../run/run.svelte";
@@ -39,16 +39,19 @@
     run: Run;
     operations: readonly OperationView[];
     verdict: KeyVerdict | null;
-    /** There is no linearization at the cursor. */
+    /** Whether the operations up to the cursor are not linearizable. */
     broken: boolean;
-    /** The verdict covers the ticks before this one. */
+    /** The tick up to which `verdict` was computed, not including that tick. */
     known: number;
     disturbances: readonly Disturbance[];
     zoom: number;
     onpick: (operation: OperationView) => void;
   } = $props();
 
-  /** Heights of the rows, and horizontal padding, in pixels before scaling. */
+  /**
+   * Sizes in pixels before scaling. The first five are the heights of the tick labels, of a fault's band, of the row
+   * "one copy", of a row of operations and of a bar. `PAD` is the horizontal padding.
+   */
   const [TICKS, BAND, COPY, ROW, BAR, PAD] = [20, 19, 38, 35, 21, 12];
 
   let frame: HTMLElement | undefined = $state();
@@ -56,9 +59,9 @@
   let width = $state(0);
   let names = $state(0);
   let left = $state(0);
-  /** All bars are one tab stop: this one. */
+  /** The index of the bar that the Tab key focuses. All bars share one tab stop. */
   let focused = $state(0);
-  /** Bar with the tooltip, and its position. */
+  /** The bar whose tooltip is open, and the position of the tooltip. */
   let tooltip: { readonly bar: OperationBar; readonly x: number; readonly y: number } | null = $state.raw(null);
 
   // --- layout ---
@@ -114,7 +117,7 @@
     copyValues(scene.order, contradicting ? contradicting.to : placeOf(scene.axis, known)),
   );
 
-  // Keep the cursor visible; at the end of the run, prefer the contradiction.
+  // Scroll to keep the cursor visible. At the latest tick, show the contradicting operations instead, if there are any.
   $effect(() => {
     if (!scroller || !names) return;
     const start = Math.min(...scene.bars.filter(isWrong).map((bar) => bar.from));
@@ -124,7 +127,7 @@
     scroller.scrollLeft = fits && from < to ? (from + to - room) / 2 : to - 0.7 * room;
   });
 
-  /** Area of a disturbance: the lane of its peer, or all lanes. */
+  /** Return the area to shade for a fault: the lane of `peer`, or all lanes if `peer` is null. */
   function shadeOf(peer: number | null): { y: number; height: number } | null {
     if (peer === null) return { y: 0, height: rows * row };
     const lane = scene.lanes.find((one) => one.peer === peer);

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Legend of the visible symbols. */
+  /** The legend of the operation diagram. It lists only the symbols that the diagram currently uses. */
   import { meaningOf } from "../../run/operations";
   import { type OperationView } from "../../wire";
 

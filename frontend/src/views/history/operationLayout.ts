@@ -1,34 +1,36 @@
 /**
- * Layout of the history of a key: time from left to right, one lane per coordinator.
+ * Computes the layout of the diagram of a key's operations. Time runs to the right, and each coordinator has a lane.
  *
- * Time is not to scale: only the order matters. Ticks get the width that the labels of the bars need, and long gaps
- * are compressed.
+ * The time axis is not to scale, because only the order of events matters. Ticks are made as wide as the labels of the
+ * bars need, and long gaps are compressed. The axis is defined by edges: edge n is the boundary just before tick n,
+ * where snapshot n is taken.
  */
 import { answerOf, meaningOf, endingOf, OUTCOME_WORDS } from "../../run/operations";
 import { type Disturbance, type OperationView } from "../../wire";
 
-// --- time axis: edge n is the boundary before tick n, and the position of snapshot n ---
+// --- time axis ---
 
-/** Edges with their positions in pixels; both ascending. */
+/** A time axis. The tick boundary `edges[i]` is drawn at `places[i]` pixels. Both lists are in ascending order. */
 export interface EdgeAxis {
   readonly edges: readonly number[];
   readonly places: readonly number[];
 }
 
-/** Minimum distance `room` between two edges, in pixels. */
+/** Requires the tick boundaries `from` and `to` to be at least `room` pixels apart. */
 export interface AxisConstraint {
   readonly from: number;
   readonly to: number;
   readonly room: number;
 }
 
-/** Width of a gap without events: logarithmic in its ticks. */
+/** Return the width in pixels of a period without events. It grows logarithmically with the number of ticks. */
 const gapWidth = (ticks: number): number => 6 + 7 * Math.log2(1 + ticks);
-/** Limits by which gaps shrink to avoid scrolling, and grow to fill the width. */
+/** The factor by which gaps shrink if the axis would otherwise need scrolling. */
 const MIN_GAP_FACTOR = 0.4;
+/** The largest factor by which the axis is stretched to fill the available width. */
 const MAX_GAP_FACTOR = 2.5;
 
-/** Return an axis that satisfies all `constraints`, as close to `width` as possible. */
+/** Return a time axis that satisfies all `constraints`, and whose length is close to `width` pixels if possible. */
 export function layoutAxis(constraints: readonly AxisConstraint[], width: number, scale = 1): EdgeAxis {
   const edges = [...new Set(constraints.flatMap(({ from, to }) => [from, to]))].sort((a, b) => a - b);
   const ending = new Map<number, AxisConstraint[]>(edges.map((edge) => [edge, []]));
@@ -50,13 +52,15 @@ export function layoutAxis(constraints: readonly AxisConstraint[], width: number
   return { edges, places: places.map((place) => place * factor) };
 }
 
+/** Return the length of the axis in pixels. */
 export const axisLength = ({ places }: EdgeAxis): number => places.at(-1) ?? 0;
-/** Return the position of any edge, interpolated if necessary. */
+/** Return the x position in pixels of the boundary before tick `edge`, interpolated if the axis does not list it. */
 export const placeOf = ({ edges, places }: EdgeAxis, edge: number): number => interpolate(edges, places, edge);
+/** Return the tick boundary that is nearest to the x position `place`, in pixels. */
 export const edgeAt = ({ edges, places }: EdgeAxis, place: number): number =>
   Math.round(interpolate(places, edges, place));
 
-/** Piecewise linear interpolation. */
+/** Map `value` from the ascending list `from` to the list `to` by linear interpolation, clamped at both ends. */
 function interpolate(from: readonly number[], to: readonly number[], value: number): number {
   let [low, high] = [0, from.length - 1];
   if (high < 0 || value <= from[0]!) return to[0] ?? 0;
@@ -72,29 +76,31 @@ function interpolate(from: readonly number[], to: readonly number[], value: numb
 
 // --- operations: bars in lanes, and points of their linearization ---
 
+/** The bar of one operation. `from` and `to` are x positions in pixels. */
 export interface OperationBar {
   readonly operation: OperationView;
   readonly text: string;
-  /** Row, counted over all lanes. */
+  /** The index of the bar's row in the whole diagram, not within its lane. */
   readonly row: number;
   readonly from: number;
   readonly to: number;
-  /** Without an answer: it may take effect later than the bar ends. */
+  /** Whether the operation has no answer, so that it may take effect after the end of its bar. */
   readonly open: boolean;
-  /** Number in the linearization, from 1; null: not part of it. `point`: its position. */
+  /** The operation's number in the linearization, starting at 1, or null if it is not part of the linearization. */
   readonly number: number | null;
+  /** The x position at which that number is drawn, where the operation takes effect. */
   readonly point: number;
 }
 
 export interface PeerLane {
-  /** The coordinator. */
+  /** The peer that coordinates the operations in this lane. */
   readonly peer: number;
   readonly row: number;
-  /** Maximum number of concurrent operations. */
+  /** The number of rows in the lane. Operations that overlap get separate rows. */
   readonly rows: number;
 }
 
-/** Value of a single copy in the order of the linearization; null: no such key. */
+/** The value that a single copy would hold between two x positions. It is null while the key does not exist. */
 export interface CopyValue {
   readonly value: string | null;
   readonly from: number;
@@ -104,24 +110,31 @@ export interface CopyValue {
 export interface OperationScene {
   readonly axis: EdgeAxis;
   readonly lanes: readonly PeerLane[];
-  /** In order of start. */
+  /** All bars, sorted by the tick in which their operation started. */
   readonly bars: readonly OperationBar[];
-  /** The linearized ones, in their order. */
+  /** The bars that are part of the linearization, in that order. */
   readonly order: readonly OperationBar[];
 }
 
-/** Width of a letter, padding of a bar's label, and minimum width of a bar, in pixels. */
+/** The width of a letter, in pixels. */
 export const LETTER = 7.8;
+/** The padding of a bar's label, and the minimum width of a bar, in pixels. */
 const [LABEL_PADDING, MIN_BAR] = [14, 18];
 /** Longer labels are truncated. */
 const MAX_LETTERS = 28;
-/** Distance between two numbers of the linearization, if there is room. */
+/** The preferred distance between two numbers of the linearization, in pixels. */
 const NUMBER_GAP = 16;
 
 /**
- * Lay out the operations on one key, sorted by start, up to edge `end`.
+ * Return the time axis, lanes and bars for the operations on one key.
  *
- * `zoom`: 1 leaves room for all labels. `scale`: factor of all sizes. `first`: operations whose lanes are on top.
+ * @param operations The operations, sorted by their start.
+ * @param order Transaction numbers in the order of the linearization.
+ * @param end The number of ticks computed. Bars of running operations end there.
+ * @param width The available width in pixels.
+ * @param zoom The factor for the widths of bars. At 1, every label fits.
+ * @param scale The factor for all sizes.
+ * @param first Transaction numbers of the operations whose lanes go on top.
  */
 export function layoutOperations(
   operations: readonly OperationView[],
@@ -181,9 +194,10 @@ export function layoutOperations(
 }
 
 /**
- * Return the points at which linearized operations take effect: in the middle of the possible interval.
+ * Return the x position at which each operation in `order` takes effect, near the middle of its possible interval.
  *
- * A point is not before the start of any earlier operation, nor after the end of any later one.
+ * A point is never before the start of an earlier operation, nor after the end of a later operation that has an answer.
+ * Points are at least `apart` pixels apart where possible.
  */
 function pointsOf(order: readonly Pick<OperationBar, "from" | "to" | "open">[], end: number, apart: number): number[] {
   const latest = order.map(() => end);
@@ -200,7 +214,11 @@ function pointsOf(order: readonly Pick<OperationBar, "from" | "to" | "open">[], 
   });
 }
 
-/** Return the values of a single copy between the writes, up to `end`; only a workload's model would know its own. */
+/**
+ * Return the values that a single copy would hold if the writes were applied in `order`, up to the x position `end`.
+ *
+ * A workload's operations are skipped, because only the workload's model defines their effect.
+ */
 export function copyValues(order: readonly OperationBar[], end: number): CopyValue[] {
   const writes = order.filter(
     ({ operation }) => !operation.request && meaningOf(operation).writes && operation.outcome !== "failure",
@@ -214,11 +232,11 @@ export function copyValues(order: readonly OperationBar[], end: number): CopyVal
 
 // --- texts ---
 
-/** Truncate a text. */
+/** Shorten `text` to `letters` characters, ending with "…". If it must be cut to fewer than 3, return "". */
 export const truncate = (text: string, letters: number): string =>
   text.length <= letters ? text : letters < 3 ? "" : `${text.slice(0, letters - 1)}…`;
 
-/** Label of an operation: kind, value, and outcome if it is not a success. */
+/** Return the label of an operation's bar: its kind and value, and the outcome if it did not succeed. */
 export function operationLabel(operation: OperationView): string {
   const { kind, operands = [], value, outcome } = operation;
   const { stores, needs_key, compares } = meaningOf(operation);
@@ -229,7 +247,7 @@ export function operationLabel(operation: OperationView): string {
   return outcome === null ? `${request} …` : `${request}: ${OUTCOME_WORDS[endingOf(operation)].label}`;
 }
 
-/** Describe the place of an operation in the linearization. `wrong`: it is part of a contradiction. */
+/** Describe an operation's position in the linearization, or if `wrong` is true, that it is part of a contradiction. */
 export const describeOrder = ({ number }: OperationBar, wrong: boolean): string =>
   wrong ? "part of the contradiction" : number === null ? "not in the order" : `number ${number} in the order`;
 
@@ -241,7 +259,11 @@ export function describeTicks({ coordinator, started, ended }: OperationView): s
 /** Maximum number of operations in the diagram. */
 export const MAX_OPERATIONS = 1000;
 
-/** Return up to `MAX_OPERATIONS` around index `at`. The range changes in large steps, so that the diagram is stable. */
+/**
+ * Return at most `MAX_OPERATIONS` operations around the index `at`.
+ *
+ * The window moves in large steps, so that the diagram does not change with every move of the cursor.
+ */
 export function operationsAround(operations: readonly OperationView[], at: number): readonly OperationView[] {
   const first = Math.floor(Math.max(0, at - MAX_OPERATIONS / 4) / (MAX_OPERATIONS / 2)) * (MAX_OPERATIONS / 2);
   return operations.length > MAX_OPERATIONS ? operations.slice(first, first + MAX_OPERATIONS) : operations;
@@ -255,7 +277,7 @@ export interface TickLabel {
   readonly anchor: "start" | "end";
 }
 
-/** Return labels for the starts and ends of operations, as far as they do not overlap. */
+/** Return the axis labels for the ticks in which operations start or end. Labels that would overlap are omitted. */
 export function labelsOf(bars: readonly OperationBar[], scale = 1): TickLabel[] {
   const taken: (readonly [number, number])[] = [];
   const labels: TickLabel[] = [];
@@ -271,7 +293,7 @@ export function labelsOf(bars: readonly OperationBar[], scale = 1): TickLabel[] 
   return labels;
 }
 
-// --- disturbances: bands above and behind the lanes ---
+// --- faults and outages, drawn as bands above and behind the lanes ---
 
 export interface DisturbanceBand {
   readonly disturbance: Disturbance;
@@ -284,14 +306,14 @@ export interface DisturbanceBand {
 export interface Bands {
   readonly shown: readonly DisturbanceBand[];
   readonly rows: number;
-  /** Number of hidden bands. */
+  /** The number of bands that did not fit into `MAX_BAND_ROWS` rows. */
   readonly more: number;
 }
 
 /** Maximum number of rows of bands. */
 const MAX_BAND_ROWS = 4;
 
-/** Place the bands so that their labels, which may be longer, do not overlap. */
+/** Return a horizontal band for each fault or outage, in rows such that neither bands nor labels overlap. */
 export function layoutBands(disturbances: readonly Disturbance[], axis: EdgeAxis, end: number, scale = 1): Bands {
   const ends: number[] = [];
   const shown: DisturbanceBand[] = [];

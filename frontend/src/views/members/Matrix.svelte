@@ -1,5 +1,9 @@
 <script lang="ts">
-  /** Membership matrix: rows are observers, columns members. Pointer and arrow keys select cells. */
+  /**
+   * Draws all member lists as a matrix, with a row for each observer and a column for each member.
+   *
+   * A cell's colour shows the age of the member's last heartbeat. The mouse and the arrow keys select a cell.
+   */
   import { ageOf, agesOf, peersOf } from "../../run/peers";
   import type { Run } from "../../run/run.svelte";
   import { colours, scale } from "../../ui/theme.svelte";
@@ -23,11 +27,11 @@
     order: readonly number[];
     /** Each cell represents `block` × `block` peers. */
     block: number;
-    /** Age from which on a member is overdue. */
+    /** A member whose last heartbeat is older than this many ticks is overdue for removal. */
     cleanup: number;
-    /** Colours only, without the ages as numbers. */
+    /** Whether to show only colours, without the ages as numbers. */
     compact: boolean;
-    /** Mark crashed peers that are still listed, and `highlights`. */
+    /** Whether to draw `highlights`, and to mark crashed peers that are still in a member list. */
     hasMarks?: boolean;
     highlights?: MatrixHighlights | null;
     onchoose: (observer: number, member: number) => void;
@@ -37,7 +41,7 @@
   let height = $state(0);
   let canvas: HTMLCanvasElement | undefined = $state();
   let cell: { row: number; column: number } | null = $state(null);
-  /** The cell is under the pointer; its tooltip need not be announced. */
+  /** Whether `cell` was selected with the mouse. Screen readers announce only cells selected with the keyboard. */
   let isPointed = $state(false);
 
   const shown = $derived(run.shown!);
@@ -54,7 +58,7 @@
     const room = (run.size > 99 ? 40 : n > 10 ? 20 : 14) * scale.value;
     return [1, 2, 5, 10, 20, 50, 100, 200, 500].find((step) => step * size >= room) ?? 1000;
   });
-  // Values of their own, so that the image is drawn again only when they change, not with every frame.
+  // These are separate derived values, so that the image is redrawn only when they change and not in every frame.
   const ages = $derived(agesOf(shown));
   const tFail = $derived(run.info!.t_fail);
   const listedOnly = $derived(run.unknown.has("ages"));
@@ -63,7 +67,8 @@
     void colours.dark;
     const color = (name: string) => parseColor(colours.token(name));
     return {
-      // A heartbeat fades while no newer one comes. Numbers need a lighter ground.
+      // The colour fades from `fresh` to `aged` as a heartbeat gets older. Cells with numbers need a lighter
+      // background.
       fresh: mix(color("alive-soft"), color("alive"), listedOnly ? 1 : compact ? 0.8 : 0.45),
       aged: color("alive-soft"),
       suspected: color("suspect"),
@@ -76,7 +81,8 @@
   $effect(() => {
     const context = canvas?.getContext("2d");
     if (!canvas || !context || !ages || ages.length !== n * n) return;
-    // A stripe of one pixel is overlooked, so in a large group each square of four shows the worst of its cells.
+    // A stripe of one pixel is easy to miss. So if cells are that small, each square of 4 × 4 pixels shows the worst of
+    // its cells.
     const pixels = size >= 2 ? n : Math.floor(side / 4);
     canvas.width = canvas.height = pixels;
     const rows = block > 1 ? order.map((_, row) => row + 1) : order;
@@ -84,7 +90,9 @@
     context.putImageData(new ImageData(image, pixels, pixels), 0, 0);
   });
 
-  /** Label of a row; of a block its last peer, which is a round number. */
+  /**
+   * Return the peer number that labels a row. Blocks after the first use their last peer, which is a rounder number.
+   */
   const label = (row: number) => (block > 1 ? peersOf(shown, row)[row && 1] : order[row]);
   const text = (row: number, column: number): string => {
     const observer = order[row]!;

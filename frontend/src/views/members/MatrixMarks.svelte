@@ -1,18 +1,19 @@
 <script lang="ts" module>
   import type { Carrier } from "../../wire";
 
-  /** What a lesson points out in the matrix. */
+  /** The parts of the membership matrix that a lesson highlights. */
   export interface MatrixHighlights {
-    /** The row to outline; null: none. */
+    /** The observer whose row is outlined, or null. */
     readonly observer: number | null;
-    /** The columns to outline. */
+    /** The members whose columns are outlined. */
     readonly members: readonly number[];
+    /** A message that made its receiver add a member. It is drawn as an arrow in that member's column. */
     readonly carrier: Carrier | null;
   }
 </script>
 
 <script lang="ts">
-  /** Drawn over the matrix: crashed peers that are still listed, and what a lesson points out. */
+  /** An overlay on the membership matrix. It marks crashed peers that are still listed, and a lesson's highlights. */
   import { ageOf } from "../../run/peers";
   import { NOT_LISTED, type Snapshot } from "../../wire";
 
@@ -23,9 +24,9 @@
     highlights,
   }: {
     shown: Snapshot;
-    /** The peers of the rows, and of the columns. */
+    /** The peer numbers in the order of the rows. The columns have the same order. */
     order: readonly number[];
-    /** Of one cell, in pixels. */
+    /** The width and height of one cell, in pixels. */
     size: number;
     highlights: MatrixHighlights | null;
   } = $props();
@@ -41,7 +42,7 @@
         .map((observer) => ({ observer, member })),
     ),
   );
-  /** From the sender's cell to the receiver's, in a bow beside the column. */
+  /** The curved arrow for the `carrier` message, from the sender's row to the receiver's row in the member's column. */
   const bow = $derived.by(() => {
     const { source, target, member } = highlights?.carrier ?? {};
     if (!source || !target || !member) return null;

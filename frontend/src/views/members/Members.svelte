@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The member lists of all peers, as a matrix or a table. */
+  /** Shows the member lists of all peers, as a matrix or as a table. */
   import { ageOf, agesOf, blockOf, others } from "../../run/peers";
   import type { Run } from "../../run/run.svelte";
   import Table, { type Column } from "../../ui/Table.svelte";
@@ -17,7 +17,7 @@
     highlights = null,
   }: { run: Run; compact?: boolean; highlights?: MatrixHighlights | null } = $props();
 
-  /** Maximum number of rows and columns in the table, and in a matrix with marks. */
+  /** The table shows at most this many peers, and a larger matrix has no `MatrixMarks` overlay. */
   const MAX_PEERS = 60;
   /** Observer and member of the selected cell, which is explained below the matrix. */
   let chosen: readonly [number, number] | null = $state.raw(null);
@@ -26,7 +26,7 @@
   const limits = $derived(run.info!);
   /** In large clusters a cell represents `block` × `block` peers. */
   const block = $derived(blockOf(shown));
-  /** A node removes members when it likes. */
+  /** The age in ticks above which a member is overdue. Without the built-in gossip protocol, no member ever is. */
   const cleanup = $derived(run.has.gossip ? limits.t_cleanup : NOT_LISTED);
   const listedOnly = $derived(run.unknown.has("ages"));
   const order = $derived(
@@ -35,7 +35,7 @@
       : Array.from({ length: run.size }, (_, i) => i + 1),
   );
   const hasMarks = $derived(run.size <= MAX_PEERS);
-  // A large group has a million ages, which are not worth reading for one entry of the legend.
+  // A large group can have a million ages. Instead of scanning them for one legend entry, we always show that entry.
   const hasOverdue = $derived(!hasMarks || agesOf(shown)?.some((age) => age > cleanup && age !== NOT_LISTED));
   const hasGhosts = $derived(hasMarks && shown.peers.some(({ state, known_by }) => state === "failed" && known_by));
 
@@ -65,7 +65,7 @@
     })),
   ]);
 
-  /** The small matrix has no room for a sentence, so it asks *Why?* at once. */
+  /** Handle a click on a cell. The compact matrix has no space for an explanation, so it opens "Why?" if it can. */
   function choose(observer: number, member: number) {
     chosen = [observer, member];
     if (compact && block === 1 && question && run.canAnswer("why", question)) run.askWhy(question);

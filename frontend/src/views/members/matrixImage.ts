@@ -5,8 +5,9 @@ import { NOT_LISTED } from "../../wire";
 export type Rgb = readonly [number, number, number];
 
 export interface MatrixColors {
-  /** Last heartbeat now, and T_fail ticks ago. */
+  /** The colour of a heartbeat that has just arrived. */
   readonly fresh: Rgb;
+  /** The colour of a heartbeat that is `T_FAIL` ticks old. Younger heartbeats get a mix of `fresh` and `aged`. */
   readonly aged: Rgb;
   readonly suspected: Rgb;
   readonly overdue: Rgb;
@@ -16,6 +17,7 @@ export interface MatrixColors {
 
 export type Zone = "self" | "unlisted" | "trusted" | "suspected" | "overdue";
 
+/** Classify a member list entry by its heartbeat's age in ticks. `self` is true for a peer's entry for itself. */
 export function zoneOf(age: number, self: boolean, tFail: number, tCleanup: number): Zone {
   if (self) return "self";
   if (age === NOT_LISTED) return "unlisted";
@@ -25,24 +27,28 @@ export function zoneOf(age: number, self: boolean, tFail: number, tCleanup: numb
 function cellColor(age: number, self: boolean, tFail: number, tCleanup: number, colors: MatrixColors): Rgb {
   const zone = zoneOf(age, self, tFail, tCleanup);
   if (zone !== "trusted") return colors[zone];
-  // Linear in lightness up to T_fail, so that equal differences in age look equal.
+  // The colour changes linearly up to `tFail`, so that equal differences in age look equal.
   return mix(colors.fresh, colors.aged, Math.min(1, age / Math.max(1, tFail)));
 }
 
+/** Interpolate between two colours. `t` runs from 0 for `a` to 1 for `b`. */
 export function mix(a: Rgb, b: Rgb, t: number): Rgb {
   return [a[0] + (b[0] - a[0]) * t, a[1] + (b[1] - a[1]) * t, a[2] + (b[2] - a[2]) * t];
 }
 
-/** An opaque pixel whose bytes in memory are red, green, blue, alpha. */
+/** Pack a colour into one opaque 32-bit pixel, whose bytes in memory are red, green, blue and alpha. */
 function pixel(color: Rgb): number {
   return new Uint32Array(new Uint8ClampedArray([...color, 255]).buffer)[0]!;
 }
 
 /**
- * Return the image as RGBA. Rows and columns follow `order`, the peers' numbers from 1.
+ * Return the membership matrix as a square image of RGBA bytes.
  *
- * `side`: width and height in pixels. With fewer pixels than peers, each pixel shows its most critical cell, so that one
- * suspected peer among a thousand stays visible. `selves`: the diagonal is each peer's entry for itself.
+ * @param ages The heartbeat ages in ticks, with one row per observer.
+ * @param order The peer numbers, starting at 1, in the order of the rows and columns.
+ * @param side The width and height in pixels. With fewer pixels than peers, each pixel shows its most critical cell, so
+ * that one suspected peer among a thousand stays visible.
+ * @param selves Whether the diagonal holds each peer's entry for itself, which gets the colour `self`.
  */
 export function matrixPixels(
   ages: Uint8Array,
@@ -53,6 +59,7 @@ export function matrixPixels(
   side = order.length,
   selves = true,
 ): Uint8ClampedArray<ArrayBuffer> {
+  // The high byte is the severity and the low byte is the age, so that the largest value is the worst cell.
   const ranks = Uint16Array.from({ length: 256 }, (_, age) => rank(age, tFail, tCleanup) * 256 + age);
   const worst = worstCells(ages, order, ranks, side, selves);
   const table = Uint32Array.from({ length: 256 }, (_, age) => pixel(cellColor(age, false, tFail, tCleanup, colors)));
@@ -67,7 +74,7 @@ function rank(age: number, tFail: number, tCleanup: number): number {
   return order.indexOf(zoneOf(age, false, tFail, tCleanup));
 }
 
-/** Return the highest rank of the cells of each pixel; -1: only a peer's entry for itself. */
+/** Return the highest rank among the cells of each pixel, or -1 if the pixel has only a peer's entry for itself. */
 function worstCells(
   ages: Uint8Array,
   order: readonly number[],
@@ -76,7 +83,7 @@ function worstCells(
   selves: boolean,
 ): Int32Array {
   const n = order.length;
-  // Plain loops over typed arrays: a thousand peers are a million cells per snapshot.
+  // We use plain loops over typed arrays for speed, because a thousand peers have a million cells per snapshot.
   const bins = Int32Array.from(order, (_, i) => Math.floor((i * side) / n));
   const columns = Int32Array.from(order, (peer) => peer - 1);
   const worst = new Int32Array(side * side).fill(-1);
@@ -93,6 +100,7 @@ function worstCells(
   return worst;
 }
 
+/** Parse a computed CSS colour of the form `rgb(…)` or `color(srgb …)` into components from 0 to 255. */
 export const parseColor = (css: string): Rgb => {
   const parts = css.match(/[\d.]+/g)?.map(Number) ?? [0, 0, 0];
   const scale = css.startsWith("color(") ? 255 : 1;

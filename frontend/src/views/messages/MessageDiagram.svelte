@@ -1,5 +1,7 @@
 <script lang="ts">
-  /** Space-time diagram on a canvas, with pointer and keyboard. */
+  /**
+   * The canvas of the space-time diagram of messages. It handles panning, zooming and selection by mouse or keyboard.
+   */
   import { operationIn } from "../../run/history";
   import type { Run } from "../../run/run.svelte";
   import { colours, scale } from "../../ui/theme.svelte";
@@ -33,12 +35,12 @@
   }: {
     run: Run;
     messages: MessageWindow | null;
-    /** Times in which peers were down, paused or slow. */
+    /** The periods in which peers were down, paused or slow. */
     intervals: readonly PeerInterval[];
     span: TickRange;
-    /** The filter selects one peer, key or transaction. */
+    /** Whether the filter selects a single peer, key or transaction. */
     narrow: boolean;
-    /** Output: there are too many peers for one lane each. */
+    /** Set by this component to true if there are so many peers that several of them share each lane. */
     bands?: boolean;
     onpan: (ticks: number) => void;
     onzoom: (factor: number, at?: number) => void;
@@ -56,8 +58,9 @@
   let canvas: HTMLCanvasElement | undefined = $state();
   let focused: string | null = $state(null);
   let pointer: { x: number; y: number } | null = $state.raw(null);
-  /** Position of each pressed pointer, and whether it has moved since: then it is no click. */
+  /** The last x position of each mouse or finger that is pressed, by pointer id. */
   const pressed = new Map<number, number>();
+  /** Whether the current gesture is a drag or a pinch, and therefore not a click. */
   let moved = false;
 
   const colors = $derived.by(() => {
@@ -89,7 +92,7 @@
   const reach = $derived(7 * scale.value);
   const pointed = $derived.by(() => (pointer ? hitAt(scene, pointer.x, pointer.y, reach) : null));
   const selectedLine = $derived(lines.find((line) => line.id === focused) ?? null);
-  /** What is under the pointer, else what the keyboard has selected. */
+  /** The element under the mouse, or else the message that is selected with the keyboard. */
   const hit = $derived(pointed ?? (selectedLine && hitLine(scene, selectedLine)));
 
   $effect(() => {
@@ -162,7 +165,7 @@
     if (question === null || run.canAnswer("why", question)) run.askWhy(question);
   }
 
-  /** Zoom or pan. Wheels send few large steps, touchpads many small ones. */
+  /** Zoom or pan on a wheel event. The amount is proportional, because touchpads send many small steps. */
   function wheel(event: WheelEvent) {
     const lines = event.deltaMode ? 16 : 1;
     const [across, along] = [event.deltaX * lines, event.deltaY * lines];

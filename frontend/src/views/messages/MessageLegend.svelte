@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Legend of the visible symbols. */
+  /** The legend of the message diagram. Its entries depend on the filter and on the messages that are shown. */
   import { fateOf, isCopy, isGossip, roleNames, roleOf } from "../../run/messages";
   import { conceptsOf } from "../../run/node";
   import type { MessageWindow, NodeInfo } from "../../wire";
@@ -17,11 +17,11 @@
   const fates = $derived(new Set(messages?.fates.map((fate, i) => fateOf(fate, messages.arrivals[i]!))));
   const late = $derived(messages?.fates.includes(3) ?? false);
   const copies = $derived(messages?.ids.some(isCopy) ?? false);
-  /** Only code that can be inspected is known to send all the kinds that it declares. */
+  /** Whether to assume that the node sends every kind of message it declares. We do so only for code we can inspect. */
   const sendsAll = $derived(node?.shows_variables ?? true);
   const isUsual = (role: string) =>
     sendsAll && (role === "gossip" ? show !== "store" : show === "all" || show === "store");
-  // Hues repeat, and an enum of C++ may have kinds that are never sent.
+  // Several kinds can share a colour, and a C++ enum may declare kinds that are never sent. So we check the kind too.
   const isSent = (role: string, kind: string) => sendsAll || role === "gossip" || messages?.kinds.includes(kind);
   const roles = $derived(
     roleNames(node).filter(([role, kind]) => isUsual(role) || (seen.has(role) && isSent(role, kind))),

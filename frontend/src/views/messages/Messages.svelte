@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Messages as a space-time diagram (one lane per peer, ticks to the right), or as a table. */
+  /** Shows the messages as a table, or as a space-time diagram with one lane per peer and time running to the right. */
   import { onDestroy, untrack } from "svelte";
   import { LatestQuery } from "../../run/latestQuery.svelte";
   import { hasTwoLayers, isCopy, sentIn } from "../../run/messages";
@@ -57,14 +57,14 @@
   const show = $derived(showOf(filter, run.size));
   const choose = (change: Partial<Filter>) => (run.focus.messages = writeFilter({ ...filter, ...change }));
 
-  // The shown ticks follow the cursor, except that a running run does not move an explanation out of view.
+  // The visible ticks follow the cursor. But while an explanation is open, a live run must not scroll it out of view.
   $effect(() => {
     const [cursor, room, all] = [run.cursor, defaultTicks, ticks];
     const isExplaining = run.why.answer !== null && !run.inPast;
     if (!width || isExplaining) return;
     untrack(() => (span = span ? rangeShowing(span, cursor - 1, all) : rangeAround(cursor, room, all)));
   });
-  // Show the ticks of an explanation's steps.
+  // When an explanation arrives, scroll to the ticks of its steps.
   $effect(() => {
     const steps = run.why.answer?.steps.map((step) => step.tick) ?? [];
     if (!steps.length || !width) return;
@@ -78,7 +78,7 @@
   const zoom = (factor: number, at?: number) => changeSpan((s) => zoomed(s, factor, at ?? middle(s), ticks));
   const pan = (by: number) => changeSpan((s) => moved(s, by, ticks));
   const panHalf = (way: 1 | -1) => span && pan(way * Math.max(1, Math.round(rangeLength(span) / 2)));
-  /** Fixed point of a zoom: the cursor if it is visible, else the middle. */
+  /** Return the tick that stays in place when zooming: the cursor if it is visible, or else the middle of the range. */
   const middle = (s: TickRange) =>
     run.cursor > s.first && run.cursor < s.until ? run.cursor : (s.first + s.until) / 2;
 

@@ -1,16 +1,17 @@
-/** Filter of the messages, its text in the URL, and its query to the server. */
+/** The filter of the message view, and its conversions to and from the URL and to a query for the server. */
 import { hasTwoLayers, onlyGossips } from "../../run/messages";
 import { type NodeInfo, OPERATIONS } from "../../wire";
 import type { TickRange } from "./messageLayout";
 
 export interface Filter {
-  /** A layer, `all`, or a kind of message; null: depends on the number of peers. */
+  /** Which messages to show: "store", "membership", "all" or one kind. If it is null, `showOf` picks a default. */
   readonly show: string | null;
   readonly key: string;
   readonly transaction: number | null;
   readonly peer: number | null;
 }
 
+/** The default filter, in which nothing is set. */
 export const ALL: Filter = { show: null, key: "", transaction: null, peer: null };
 
 /** Values of `show`, with their labels. */
@@ -26,11 +27,12 @@ const SHOW_OPTIONS: readonly (readonly [string, string])[] = [
   ["digest", "Only digest"],
 ];
 
-/** In front of the kinds of a user's node, one of which may be `all` or `store`. */
+/** The prefix in `show` for a message kind of a user's node. It avoids a clash with a kind named `all` or `store`. */
 const OWN = "on_";
-/** The same for its own membership messages. */
+/** The prefix in `show` for a kind of membership message of a user's node. */
 const GOSSIP = "gossip_";
 
+/** Return the choices for `Filter.show` as pairs of value and label. `node` is null for the built-in store. */
 export function showOptions(node: NodeInfo | null): typeof SHOW_OPTIONS {
   if (!node) return SHOW_OPTIONS;
   const kinds = node.messages.map((kind) => [OWN + kind, `Only ${kind}`] as const);
@@ -49,13 +51,15 @@ export function showOptions(node: NodeInfo | null): typeof SHOW_OPTIONS {
 /** Maximum number of peers for which gossip is shown by default. */
 const MAX_WITH_GOSSIP = 5;
 
+/** Return `filter.show`, or if it is not set, "all" for a small cluster and "store" for a larger one. */
 export const showOf = (filter: Filter, peers: number): string =>
   filter.show ?? (peers <= MAX_WITH_GOSSIP ? "all" : "store");
 
+/** Return whether the filter selects a single key, transaction or peer. */
 export const isNarrow = (filter: Filter): boolean =>
   filter.key !== "" || filter.transaction !== null || filter.peer !== null;
 
-/** Format a filter, such as `show:all peer:3 key:x transaction:12`; null: the default. */
+/** Format a filter for the URL, such as `show:all peer:3 key:x transaction:12`. Return null if nothing is set. */
 export function writeFilter(filter: Filter): string | null {
   const words = [
     filter.show && `show:${filter.show}`,
@@ -66,7 +70,7 @@ export function writeFilter(filter: Filter): string | null {
   return words.join(" ") || null;
 }
 
-/** Parse a filter; unknown words are ignored, since users may edit URLs. */
+/** Parse the output of `writeFilter`. Unknown words and invalid values are ignored, because users may edit the URL. */
 export function readFilter(text: string | null, node: NodeInfo | null = null): Filter {
   const values = new Map((text ?? "").split(/\s+/).map((word) => splitAt(word, word.indexOf(":"))));
   const show = values.get("show") ?? "";
@@ -80,6 +84,7 @@ export function readFilter(text: string | null, node: NodeInfo | null = null): F
 
 const splitAt = (word: string, at: number): [string, string] => [word.slice(0, Math.max(0, at)), word.slice(at + 1)];
 
+/** Parse a positive integer of at most nine digits. Return null for any other text. */
 export const positive = (text: string | undefined): number | null =>
   text !== undefined && /^[1-9]\d{0,8}$/.test(text) ? Number(text) : null;
 
@@ -91,7 +96,13 @@ function decode(text: string): string {
   }
 }
 
-/** Return the query of `/messages`, limited to ticks that exist. */
+/**
+ * Return the query string with which `/messages` returns the filtered messages in `span`.
+ *
+ * @param peers The number of peers.
+ * @param computedTicks The number of ticks computed so far. The query does not go beyond them.
+ * @param limit The maximum number of messages to return.
+ */
 export function queryOf(filter: Filter, span: TickRange, peers: number, live: number, limit: number): string {
   const show = showOf(filter, peers);
   const search = new URLSearchParams();

@@ -1,4 +1,4 @@
-/** Draws the space-time diagram on a canvas. */
+/** Draws the space-time diagram of messages on a canvas. Start reading at `drawMessages`, which paints all layers. */
 import { requestOf } from "../../run/operations";
 import type { MessageFate, MessageRole } from "../../run/messages";
 import { type Hue, HUES } from "../../ui/hues";
@@ -53,6 +53,7 @@ const TOKENS = [
 ] as const;
 type CanvasColors = Readonly<Record<(typeof TOKENS)[number], string>>;
 
+/** Return all colours that the diagram uses. `token` returns the theme's colour with a given name. */
 export const canvasColors = (token: (name: string) => string): CanvasColors =>
   Object.fromEntries(TOKENS.map((name) => [name, token(name)])) as CanvasColors;
 
@@ -73,7 +74,9 @@ const hueStyle = (i: number): Style => ({
   dash: i < HEADS.length ? [] : [7, 2],
 });
 
-/** Roles differ in width, dashes and head, not only in colour. */
+/**
+ * The line style of each message role. Styles differ in width, dashes and arrow head, so colour is not the only cue.
+ */
 export const STYLES: Readonly<Record<MessageRole, Style>> = {
   gossip: { width: 0.75, alpha: 0.7, head: "dot", dash: [] },
   query: { width: 1.5, alpha: 1, head: "filled", dash: [] },
@@ -91,9 +94,9 @@ const FATES: readonly MessageFate[] = ["arrives", "lost", "cut", "held"];
 
 // --- all layers ---
 
-/** Highlighted parts. */
+/** The parts of the diagram to emphasise. */
 interface Highlights {
-  /** Messages of the open explanation: all others are faded. */
+  /** The messages of the open explanation, or null. If it is set, all other messages are faded. */
   readonly slice: ExplainedMessages | null;
   readonly focus: MessageLine | null;
   /** Transaction number of the explained or selected operation. */
@@ -103,6 +106,7 @@ interface Highlights {
   readonly selected: number | null;
 }
 
+/** Clear the canvas and paint the whole diagram, from the background to the highlights. */
 export function drawMessages(
   pen: Pen,
   context: DrawingContext,
@@ -137,7 +141,7 @@ interface DrawingContext {
   readonly colors: CanvasColors;
   /** Factor of all sizes. */
   readonly scale: number;
-  /** Height of the strip of counts above the lanes. */
+  /** The height in pixels of the bar chart of message counts above the lanes. */
   readonly strip: number;
   /** Number of ticks computed so far. */
   readonly live: number;
@@ -145,7 +149,7 @@ interface DrawingContext {
   readonly cursor: number;
 }
 
-/** Draw clipped to the diagram, without the labels at the left. */
+/** Call `draw` with a clip region that protects the peer labels on the left. */
 const clipped = (pen: Pen, { axis }: DrawingContext, draw: () => void): void => {
   pen.save();
   pen.beginPath();
@@ -169,7 +173,7 @@ function cross(pen: Pen, x: number, y: number, size: number, color: string, widt
   pen.stroke();
 }
 
-/** Text with an outline, legible over lines. */
+/** Draw text with an outline in the colour `ground`, so that it stays legible on top of lines. */
 function label(pen: Pen, text: string, x: number, y: number, color: string, ground: string): void {
   pen.lineJoin = "round";
   pen.strokeStyle = ground;
@@ -226,7 +230,7 @@ function paintCursor(pen: Pen, context: DrawingContext): void {
   });
 }
 
-/** Bars with the total number of messages per tick, including those that are not listed. */
+/** Draw the bar chart of messages per tick. It also counts messages that the server omitted because of the limit. */
 function paintCounts(pen: Pen, context: DrawingContext, messages: MessageWindow): void {
   const { axis, colors, strip, lanes, scale } = context;
   const step = Math.max(1, Math.ceil((3 * scale) / columnOf(axis)));
@@ -279,7 +283,7 @@ function paintLanes(
     clipped(pen, context, () => intervals.forEach((interval) => paintInterval(pen, context, interval)));
 }
 
-/** Interval on a lane. Down: hatched; paused: a double line; slow: dashed. */
+/** Mark a period on a peer's lane: hatched if the peer is down, a double line if paused, and dashed if slow. */
 function paintInterval(pen: Pen, context: DrawingContext, { peer, how, from, to }: PeerInterval): void {
   const { axis, lanes, colors, scale } = context;
   const y = yOf(lanes, peer);
@@ -328,7 +332,7 @@ function hatch(pen: Pen, x1: number, x2: number, y: number, half: number, colors
   pen.restore();
 }
 
-/** Bands of many peers: darker with more messages, red in proportion to lost ones. */
+/** Draw the heat map that replaces lines when peers share lanes. Darker means more messages, and red shows losses. */
 function paintCells(pen: Pen, context: DrawingContext, cells: readonly Cell[]): void {
   const { axis, lanes, colors } = context;
   const share = (count: number, most: number) => Math.log1p(count) / Math.log1p(Math.max(1, most));
@@ -355,7 +359,7 @@ function paintCells(pen: Pen, context: DrawingContext, cells: readonly Cell[]): 
   });
 }
 
-/** Crosses where peers of a band crashed or left. */
+/** Draw a cross wherever a peer in a shared lane crashed or left. */
 function paintDepartures(pen: Pen, context: DrawingContext, intervals: readonly PeerInterval[]): void {
   const size = Math.min(4 * context.scale, context.lanes.pitch * 0.35);
   clipped(pen, context, () => {
@@ -368,7 +372,11 @@ function paintDepartures(pen: Pen, context: DrawingContext, intervals: readonly 
   });
 }
 
-/** Bars from start to end of operations, with their outcome. `faded`: all except `asked`. */
+/**
+ * Draw each operation as a labelled bar from its start to its end, coloured by its outcome.
+ *
+ * If `faded` is true, all bars are faded except that of the transaction `explained`.
+ */
 function paintOperations(
   pen: Pen,
   context: DrawingContext,
@@ -420,7 +428,7 @@ function paintOperations(
 
 // --- messages, suspicions and steps of an explanation ---
 
-/** Draw all lines of one style in a single stroke, which is fast for thousands. */
+/** Draw message lines. All lines of one style go into a single canvas path, which is fast even for thousands. */
 function paintLines(
   pen: Pen,
   context: DrawingContext,
@@ -463,7 +471,7 @@ function stroke(
   pen.setLineDash([]);
 }
 
-/** Path of a message; curved if a peer sends it to itself. */
+/** Add a message's line to the current path. The line is curved if a peer sends the message to itself. */
 function trace(pen: Pen, { x1, y1, x2, y2 }: MessageLine): void {
   pen.moveTo(x1, y1);
   if (y1 === y2) pen.quadraticCurveTo((x1 + x2) / 2, y1 - (x2 - x1) / 2, x2, y2);
@@ -510,7 +518,7 @@ function head(pen: Pen, line: MessageLine, kind: ArrowHead, scale: number): void
   pen.restore();
 }
 
-/** A bar across the end of a line. */
+/** Draw a short bar across the end of a line, which marks a message on a cut link. */
 function bar(pen: Pen, line: MessageLine, size: number, color: string, width: number): void {
   const across = angleOf(line) + Math.PI / 2;
   const [dx, dy] = [Math.cos(across) * size, Math.sin(across) * size];
@@ -532,7 +540,7 @@ function ring(pen: Pen, x: number, y: number, size: number, color: string, groun
   pen.stroke();
 }
 
-/** The message under the pointer, with a halo. */
+/** Draw the message that the mouse or the keyboard has selected, in bold and with a halo. */
 function paintFocus(pen: Pen, context: DrawingContext, line: MessageLine): void {
   clipped(pen, context, () => {
     pen.strokeStyle = context.colors.accent;
@@ -548,7 +556,7 @@ function paintFocus(pen: Pen, context: DrawingContext, line: MessageLine): void 
   paintLines(pen, context, [line], false, true);
 }
 
-/** Diamonds: hollow where a peer suspects another one, filled where it removes it. */
+/** Draw a hollow diamond where a peer suspects a member, and a filled diamond where it removes a member. */
 function paintMoments(pen: Pen, context: DrawingContext, moments: readonly MembershipChange[], faded: boolean): void {
   const size = Math.min(4.5 * context.scale, context.lanes.pitch * 0.4);
   const drawn = new Set<string>();
@@ -557,7 +565,7 @@ function paintMoments(pen: Pen, context: DrawingContext, moments: readonly Membe
     for (const { tick, observer, how } of moments) {
       const y = yOf(context.lanes, observer);
       if (y === undefined || how === "trusts") continue;
-      // Peers that share a band often do so at the same tick: draw one.
+      // Peers that share a lane often do this in the same tick. One diamond is enough for all of them.
       const place = `${tick}/${y}/${how}`;
       if (drawn.has(place)) continue;
       drawn.add(place);
@@ -578,7 +586,7 @@ function paintMoments(pen: Pen, context: DrawingContext, moments: readonly Membe
   });
 }
 
-/** Numbers of the explanation's steps; steps at the same position share a badge. */
+/** Draw the numbers of the explanation's steps on the lanes. Steps with the same tick and peer share a badge. */
 function paintSteps(pen: Pen, context: DrawingContext, steps: readonly ExplanationStep[], chosen: number | null): void {
   const at = new Map<string, number[]>();
   steps.forEach((step, i) => {

@@ -1,8 +1,13 @@
-/** Layout of the space-time diagram: ticks from left to right, one lane per peer. */
+/**
+ * Computes the layout of the space-time diagram. Time runs to the right, and each peer has a horizontal lane.
+ *
+ * If there are too many peers, several of them share one lane, which is then called a band.
+ */
 import { roundNumbers } from "../../ui/axis";
 
-// --- time: the range of ticks shown, with fractions while dragging ---
+// --- time axis ---
 
+/** The visible ticks, from `first` up to but not including `until`. Both can be fractional after a pan or zoom. */
 export interface TickRange {
   readonly first: number;
   readonly until: number;
@@ -13,22 +18,26 @@ const MIN_TICKS = 6;
 
 export const rangeLength = (span: TickRange): number => span.until - span.first;
 
-/** Shift a range into the run, from 0 to `ticks`. */
+/** Shift `span` so that it lies between 0 and `ticks`, the length of the run. A range that is too long is shortened. */
 export function within(span: TickRange, ticks: number): TickRange {
   const length = Math.min(rangeLength(span), Math.max(ticks, MIN_TICKS));
   const first = Math.max(0, Math.min(span.first, ticks - length));
   return { first, until: first + length };
 }
 
+/** Return a range of `length` ticks centered on `tick`, kept within a run of `ticks` ticks. */
 export function rangeAround(tick: number, length: number, ticks: number): TickRange {
   return within({ first: tick - length / 2, until: tick + length / 2 }, ticks);
 }
 
+/** Return `span` shifted by `by` ticks, kept within a run of `ticks` ticks. */
 export function moved(span: TickRange, by: number, ticks: number): TickRange {
   return within({ first: span.first + by, until: span.until + by }, ticks);
 }
 
-/** Zoom around tick `at`; a `factor` below 1 zooms in. */
+/**
+ * Return `span` with its length multiplied by `factor`, so that tick `at` stays in place. A factor below 1 zooms in.
+ */
 export function zoomed(span: TickRange, factor: number, at: number, ticks: number): TickRange {
   const length = Math.max(MIN_TICKS, Math.min(Math.max(ticks, MIN_TICKS), rangeLength(span) * factor));
   const share = (at - span.first) / rangeLength(span);
@@ -44,7 +53,11 @@ export function rangeShowing(span: TickRange, tick: number, ticks: number): Tick
   return span;
 }
 
-/** Return a range of `least` to `most` ticks that contains all of `some`, or the last of them. */
+/**
+ * Return a range of `minLength` to `maxLength` ticks that contains the `wanted` ticks, in a run of `ticks` ticks.
+ *
+ * If the wanted ticks are too far apart, the range contains the latest of them.
+ */
 export function rangeContaining(some: readonly number[], least: number, most: number, ticks: number): TickRange {
   const last = Math.max(...some) + 2;
   const first = Math.max(Math.min(...some) - 1, last - most);
@@ -52,20 +65,27 @@ export function rangeContaining(some: readonly number[], least: number, most: nu
   return within({ first: first - room, until: last + room }, ticks);
 }
 
-/** Each tick is a column. Its events are in the middle, snapshot t is at the left edge of tick t. */
+/**
+ * The time axis, which maps the ticks in `span` to `width` pixels starting at `left`.
+ *
+ * Each tick is a column. Its events are drawn in the middle, and snapshot t is at the left edge of tick t.
+ */
 export interface Axis {
   readonly span: TickRange;
   readonly left: number;
   readonly width: number;
 }
 
+/** Return the width of one tick in pixels. */
 export const columnOf = (axis: Axis): number => axis.width / rangeLength(axis.span);
-/** Left edge of a tick's column. */
+/** Return the x position of the left edge of a tick's column. */
 export const edgeOf = (axis: Axis, tick: number): number => axis.left + (tick - axis.span.first) * columnOf(axis);
+/** Return the x position of the middle of a tick's column. */
 export const middleOf = (axis: Axis, tick: number): number => edgeOf(axis, tick + 0.5);
+/** Return the tick whose column contains `x`. */
 export const tickAt = (axis: Axis, x: number): number => Math.floor(axis.span.first + (x - axis.left) / columnOf(axis));
 
-/** Return the ticks with a label, at least `room` pixels apart. */
+/** Return the round tick numbers to label on the axis, at least `minDistance` pixels apart. */
 export const labelledTicks = (axis: Axis, room: number): number[] =>
   roundNumbers(axis.span.first, axis.span.until - 1e-9, room / columnOf(axis));
 
@@ -76,23 +96,29 @@ export interface LaneLayout {
   readonly height: number;
   /** Distance between two lanes, in pixels. */
   readonly pitch: number;
-  /** Number of peers per band; 1: each peer has a lane. */
+  /** The number of peers that share one lane. It is 1 unless there are too many peers. */
   readonly block: number;
-  /** From top to bottom. */
+  /** The peers that are shown, from top to bottom. */
   readonly peers: readonly number[];
+  /** The index of each peer's row, by peer number. */
   readonly places: ReadonlyMap<number, number>;
 }
 
-/** Minimum distance of lanes in pixels, and with a narrow filter, which leaves few lines. */
+/** The minimum distance between lanes, in pixels. */
 const MIN_PITCH = 5;
+/** Lanes can be this close, in pixels, if a filter leaves only a few messages. */
 const MIN_FILTERED_PITCH = 2.5;
 const MAX_PITCH = 72;
 const BAND_PITCH = 12;
 
 /**
- * Return lanes for all peers in `order` if there is room, else for the `concerned` ones, else bands.
+ * Assign the peers to horizontal lanes within `maxHeight` pixels below `top`.
  *
- * `scale`: factor of all sizes. `few`: the filter is narrow.
+ * Each peer in `order` gets its own lane if all fit. Otherwise only the `concerned` peers get lanes. If those do not
+ * fit either, all peers are shown and several share each lane.
+ *
+ * @param scale The factor for all sizes.
+ * @param isFiltered Whether the filter selects a single peer, key or transaction, which allows closer lanes.
  */
 export function layoutLanes(
   order: readonly number[],
@@ -115,13 +141,13 @@ export function layoutLanes(
 
 export const rowsOf = (lanes: LaneLayout): number => Math.ceil(lanes.peers.length / lanes.block);
 
-/** Return the middle of a peer's lane; undefined: it has none. */
+/** Return the y position of the middle of a peer's lane, or undefined if the peer is not shown. */
 export function yOf(lanes: LaneLayout, peer: number): number | undefined {
   const row = lanes.places.get(peer);
   return row === undefined ? undefined : lanes.top + (row + 0.5) * lanes.pitch;
 }
 
-/** Return the row at `y`, from 0; null outside of the lanes. */
+/** Return the index of the row at `y`, or null if `y` is outside the lanes. */
 export function rowAt(lanes: LaneLayout, y: number): number | null {
   const row = Math.floor((y - lanes.top) / lanes.pitch);
   return row >= 0 && row < rowsOf(lanes) ? row : null;
@@ -133,14 +159,20 @@ export function peersAt(lanes: LaneLayout, row: number): readonly [number, numbe
   return [some[0]!, some.at(-1)!];
 }
 
-/** The words of a bar on the lane at `y`, from `x` on. */
+/**
+ * The position and width of the label of an operation's bar. `x` is its left edge, and `y` is the middle of the lane.
+ */
 export interface BarLabel {
   readonly x: number;
   readonly y: number;
   readonly width: number;
 }
 
-/** Put each label above its bar, else below it, else nowhere, so that none hides another. The first get the best places. */
+/**
+ * Place each label above its bar, or below if it would overlap there. A label that fits on neither side is dropped.
+ *
+ * Earlier labels have priority. Labels go below only if `hasRoomBelow` is true.
+ */
 export function placeBarLabels<T extends BarLabel>(
   labels: readonly T[],
   hasRoomBelow: boolean,

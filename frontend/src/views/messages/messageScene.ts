@@ -1,4 +1,6 @@
-/** Positions of everything in the space-time diagram, and hit testing. */
+/**
+ * Computes the positions of the messages and operations in the space-time diagram, and finds the element at a point.
+ */
 import { requestOf } from "../../run/operations";
 import type { Judged } from "../../run/results";
 import { type MessageFate, fateOf, HELD, isCopy, isGossip, sentIn, type MessageRole, roleOf } from "../../run/messages";
@@ -28,14 +30,16 @@ import { describeRow, type PeerInterval, type TooltipText } from "./messageTexts
 
 // --- messages as slanted lines ---
 
+/** The line that represents one message, from its sending at (`x1`, `y1`) to its end at (`x2`, `y2`). */
 export interface MessageLine {
   readonly id: string;
+  /** The index of the message in the `MessageWindow`, or -1 if the line was built from a step of an explanation. */
   readonly row: number;
   readonly role: MessageRole;
   readonly fate: MessageFate;
-  /** Delayed by a fault. */
+  /** Whether a fault has delayed the message. */
   readonly isLate: boolean;
-  /** Duplicated by a fault. */
+  /** Whether the message is an extra copy that a fault has created. */
   readonly isDuplicate: boolean;
   readonly x1: number;
   readonly y1: number;
@@ -43,7 +47,9 @@ export interface MessageLine {
   readonly y2: number;
 }
 
-/** Return one line per message between two lanes; lost ones end halfway. */
+/**
+ * Return a line for each message whose sender and receiver have lanes. Lost, cut and still held messages end halfway.
+ */
 export function linesOf(
   messages: MessageWindow,
   lanes: LaneLayout,
@@ -78,7 +84,7 @@ export function linesOf(
   return lines;
 }
 
-/** Return the nearest line within `reach` pixels, the topmost of several; null: none. */
+/** Return the line nearest to a point, or null if none is within `reach` pixels. In a tie, the later line wins. */
 export function lineAt(lines: readonly MessageLine[], x: number, y: number, reach = 6): MessageLine | null {
   let best: MessageLine | null = null;
   let closest = reach;
@@ -99,9 +105,10 @@ function distanceTo({ x1, y1, x2, y2 }: MessageLine, x: number, y: number): numb
 export type ArrowDirection = "before" | "after" | "above" | "below";
 
 /**
- * Return the next message for an arrow key: in order of time, or on the nearest lane above or below.
+ * Return the message that an arrow key selects after `from`, or null if there is none in that direction.
  *
- * Messages are sorted by the tick in which they were sent, then from top to bottom.
+ * "before" and "after" follow the order of sending, and within a tick go from top to bottom. "above" and "below" go to
+ * the nearest lane that has a message. If `from` is null, the first or last message is returned.
  */
 export function nextMessageLine(
   lines: readonly MessageLine[],
@@ -125,12 +132,14 @@ export function nextMessageLine(
 
 // --- messages of an explanation ---
 
+/** The steps of a "Why?" explanation, with the ids of the messages and the peers that they mention. */
 export interface ExplainedMessages {
   readonly steps: readonly ExplanationStep[];
   readonly ids: ReadonlySet<string>;
   readonly peers: ReadonlySet<number>;
 }
 
+/** Collect the messages and peers that the steps of an explanation mention. */
 export function explainedMessages({ steps }: Explanation): ExplainedMessages {
   const messages = steps.flatMap((step) => step.messages);
   return {
@@ -143,7 +152,11 @@ export function explainedMessages({ steps }: Explanation): ExplainedMessages {
   };
 }
 
-/** Return the explanation's messages as lines. Those that the filter hides are derived from the steps. */
+/**
+ * Return the lines for the messages of an explanation.
+ *
+ * A message that is missing from `lines`, for example because the filter hides it, gets a line built from its step.
+ */
 export function linesOfSlice(
   slice: ExplainedMessages,
   lines: readonly MessageLine[],
@@ -183,9 +196,9 @@ function lineOfStep({ id }: MessageRef, missing: boolean, y1: number, y2: number
 
 // --- operations, on the lanes of their coordinators ---
 
-/** Operations with the same coordinator, kind, start, end, outcome and judgement. */
+/** One bar in the diagram. It represents `count` operations with the same coordinator, kind, ticks and result. */
 export interface OperationSpan {
-  /** What the outcome alone does not tell; see `Judged`. */
+  /** "wrong" for a wrong answer, "expected" for a failure that the course's test requires, and otherwise null. */
   readonly judgement: keyof Judged | null;
   readonly operation: OperationView;
   readonly count: number;
@@ -194,7 +207,7 @@ export interface OperationSpan {
   readonly y: number;
 }
 
-/** Return the operations that overlap the shown ticks. `live`: number of ticks computed. */
+/** Return the bars for the operations in the visible ticks. Running operations extend to `computedTicks`. */
 export function barsOf(
   operations: readonly OperationView[],
   lanes: LaneLayout,
@@ -219,24 +232,25 @@ export function barsOf(
 const within = ({ started, ended }: OperationView, span: TickRange, live: number): boolean =>
   started < span.until && (ended ?? live) >= span.first;
 
-/** Return the bar at a point, the shortest of several. */
+/** Return the bar within `reach` pixels of a point, or null. If there are several, return the shortest. */
 export function barAt(bars: readonly OperationSpan[], x: number, y: number, reach = 6): OperationSpan | null {
   const hit = bars.filter((bar) => Math.abs(bar.y - y) <= reach && x >= bar.x1 - reach && x <= bar.x2 + reach);
   return hit.sort((a, b) => a.x2 - a.x1 - (b.x2 - b.x1))[0] ?? null;
 }
 
-// --- numbers of messages, for bands ---
+// --- message counts, which replace the lines when peers share lanes ---
 
+/** The number of messages that the peers of one row sent in one tick. */
 export interface Cell {
   readonly row: number;
   readonly tick: number;
   readonly sent: number;
-  /** Number of gossip messages among them. */
+  /** How many of the `sent` messages are gossip. */
   readonly gossip: number;
   readonly lost: number;
 }
 
-/** Count messages by band of their senders and tick; estimated if only every n-th is listed. */
+/** Count the messages by tick and by the sender's row. If `messages` is only a sample, the counts are estimates. */
 export function cellsOf(messages: MessageWindow, lanes: LaneLayout): Cell[] {
   const rows = rowsOf(lanes);
   const cells = new Map<number, { sent: number; gossip: number; lost: number }>();
@@ -254,7 +268,7 @@ export function cellsOf(messages: MessageWindow, lanes: LaneLayout): Cell[] {
   return [...cells].map(([at, cell]) => ({ row: at % rows, tick: Math.floor(at / rows), ...cell }));
 }
 
-/** Count messages per bar, which covers `step` ticks. */
+/** Return the number of messages in each group of `step` ticks, with the first tick of the group. */
 export function countBars(messages: MessageWindow, step: number): { tick: number; count: number }[] {
   const bars = new Map<number, number>();
   messages.counts.forEach((count, i) => {
@@ -266,6 +280,7 @@ export function countBars(messages: MessageWindow, step: number): { tick: number
 
 // --- hit testing ---
 
+/** Everything that the diagram shows, with its positions. */
 export interface MessageScene {
   readonly axis: Axis;
   readonly lanes: LaneLayout;
@@ -276,14 +291,19 @@ export interface MessageScene {
   readonly intervals: readonly PeerInterval[];
 }
 
+/** The element of the diagram at some point: its tooltip, and what a click on it does. */
 export interface Hit {
   readonly tooltip: TooltipText;
-  /** Question of *Why?* that a click opens; null: none. */
+  /** The "Why?" question that a click opens, or null if there is none. */
   readonly question: string | null;
   readonly line: MessageLine | null;
 }
 
-/** Return what is at a point, the topmost first. */
+/**
+ * Return the element within `reach` pixels of a point, or null.
+ *
+ * Suspicions and removals have priority, followed by operations, messages and finally the cells of shared lanes.
+ */
 export function hitAt(scene: MessageScene, x: number, y: number, reach: number): Hit | null {
   const moment = momentAt(scene, x, y, reach);
   if (moment) return hitMoment(moment);
@@ -294,6 +314,7 @@ export function hitAt(scene: MessageScene, x: number, y: number, reach: number):
   return x >= scene.axis.left ? bandAt(scene, x, y) : null;
 }
 
+/** Return the tooltip and the "Why?" question for a message's line. */
 export const hitLine = ({ messages, intervals }: MessageScene, line: MessageLine): Hit => ({
   tooltip: describeRow(messages!, line.row, intervals, line.role),
   question: whyMessage(line.id),

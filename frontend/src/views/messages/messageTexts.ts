@@ -1,4 +1,4 @@
-/** Texts about messages, and intervals in which peers were down, paused or slow. */
+/** Builds the texts of the message view, and finds the periods in which peers were down, paused or slow. */
 import { fateOf, isCopy, sentIn, type MessageRole } from "../../run/messages";
 import { plural } from "../../run/phrasing";
 import type { Mark, MessageWindow, RunInfo } from "../../wire";
@@ -6,15 +6,16 @@ import type { TickRange } from "./messageLayout";
 
 // --- intervals ---
 
+/** A period in which a peer was down, paused or slow. */
 export interface PeerInterval {
   readonly peer: number;
   readonly how: "down" | "paused" | "slow";
   readonly from: number;
-  /** First tick after the interval; null: it has not ended. */
+  /** The first tick after the period, or null if it has not ended. */
   readonly to: number | null;
 }
 
-/** Return when peers were down: from a crash or departure to the peer's next mark, which is its restart. */
+/** Return the periods in which peers were down. Each lasts from a crash or departure until the peer restarts. */
 export function downIntervals(marks: readonly Mark[]): PeerInterval[] {
   const down = new Map<number, number>();
   const intervals: PeerInterval[] = [];
@@ -29,13 +30,14 @@ export function downIntervals(marks: readonly Mark[]): PeerInterval[] {
   return [...intervals, ...[...down].map(([peer, from]) => ({ peer, how: "down" as const, from, to: null }))];
 }
 
-/** Whether a peer was down in a tick. */
+/** Return whether `peer` was down in `tick`. */
 export const isDown = (intervals: readonly PeerInterval[], peer: number, tick: number): boolean =>
   intervals.some((one) => one.how === "down" && one.peer === peer && one.from <= tick && tick < (one.to ?? Infinity));
 
+/** The actions that end a peer's current pause or slowdown. */
 const CHANGE_PACE = ["PAUSE", "SLOW", "RESUME", "FAIL", "KILL"];
 
-/** Return when peers were paused or slow, according to the timeline. */
+/** Return the periods in which peers were paused or slow, according to the scenario's and the user's actions. */
 export function paceIntervals({ faults, injected }: Pick<RunInfo, "faults" | "injected">): PeerInterval[] {
   const open = new Map<number, PeerInterval>();
   const done: PeerInterval[] = [];
@@ -56,7 +58,9 @@ export function paceIntervals({ faults, injected }: Pick<RunInfo, "faults" | "in
 
 // --- texts ---
 
-/** Describe the fate of a message. `row`: its index in `messages`. */
+/**
+ * Describe the delivery outcome of the message at index `row`, such as "lost" or "arrives in tick 12, 2 ticks late".
+ */
 export function describeFate(
   { ids, targets, fates, arrivals }: MessageWindow,
   row: number,
@@ -73,7 +77,7 @@ export function describeFate(
   return `arrives in tick ${arrival}${late}`;
 }
 
-/** Purpose of an operation's messages. */
+/** The start of a message's tooltip, which names the round of the operation that the message belongs to. */
 const ROUND_TEXTS: Partial<Record<MessageRole, string>> = {
   query: "Query round. ",
   write: "Write round. ",
@@ -84,13 +88,13 @@ export interface TooltipText {
   readonly text: string;
 }
 
-/** Return the keys of a message, and the number of further ones; empty: none. */
+/** Return the keys in the message at index `row` as a text such as "a, b, 3 more", or "" if it has no keys. */
 export function keysOf({ keys, more_keys }: MessageWindow, row: number): string {
   const more = more_keys[row]!;
   return [...keys[row]!, ...(more ? [`${more} more`] : [])].join(", ");
 }
 
-/** Return the tooltip of a message. `row`: its index in `messages`. */
+/** Return the tooltip of the message at index `row` in `messages`. */
 export function describeRow(
   messages: MessageWindow,
   row: number,
@@ -108,13 +112,15 @@ export function describeRow(
   };
 }
 
-/** Return the first and the last shown tick for which messages are loaded; null: none. */
+/** Return the first and last tick in `span` for which messages are loaded, or null if there is no such tick. */
 export function ticksIn({ first, until }: MessageWindow, span: TickRange): readonly [number, number] | null {
   const [from, to] = [Math.max(first, Math.floor(span.first)), Math.min(until, Math.ceil(span.until)) - 1];
   return from <= to ? [from, to] : null;
 }
 
-/** Describe how many messages were sent in the shown ticks, and how many are drawn; empty: unknown. */
+/**
+ * Describe how many messages were sent in `span`, and whether only a sample is drawn. Return "" if no tick is loaded.
+ */
 export function describeAmount(messages: MessageWindow, span: TickRange): string {
   const { counts, every, first } = messages;
   const ticks = ticksIn(messages, span);

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** What the peers have printed up to the cursor, as in a terminal; with a peer selected, only its lines. */
+  /** Shows what the peers have printed up to the cursor, like a terminal. Selecting a peer hides the others' lines. */
   import type { Run } from "../../run/run.svelte";
 
   let { run, compact = false }: { run: Run; compact?: boolean } = $props();
@@ -13,7 +13,7 @@
   const lines = $derived(all.slice(Math.max(0, count - most), count));
 </script>
 
-<!-- Its only child is laid out from the bottom, so the newest line stays in sight. -->
+<!-- The table is laid out from the bottom (`column-reverse`), so that the newest line stays visible. -->
 <div class="terminal" class:compact>
   <table class="small" aria-label="Printed lines, the newest last">
     {#if count > most}<caption class="quiet">

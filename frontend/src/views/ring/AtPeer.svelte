@@ -1,5 +1,7 @@
 <script lang="ts">
-  /** The actions of the selected peer, right beside it, on the side where they hide the fewest others. */
+  /**
+   * A popup with the action buttons for the selected peer. It opens next to the peer, where it hides the fewest discs.
+   */
   import PeerActions from "../../faults/PeerActions.svelte";
   import type { RingPositions } from "../../ring/Ring.svelte";
   import type { Run } from "../../run/run.svelte";
@@ -21,7 +23,8 @@
       top: Math.max(0, Math.min(frame.height - height, top)),
     }));
     const discs = run.shown!.peers.flatMap((one) => places.placeOf(one.peer) ?? []).filter(({ isDisc }) => isDisc);
-    // Its pointers cross the inside of the ring, which then counts for more than other discs.
+    // If the peer has pointers, their arrows cross the inside of the ring. Covering the inside then costs more than
+    // covering other discs.
     const inside = (left: number, top: number) =>
       Math.max(0, 1 - Math.hypot(left + width / 2 - frame.cx, top + height / 2 - frame.cy) / (1.3 * frame.radius));
     const weight = run.shown!.looks[peer - 1]?.pointers ? discs.length : 0;

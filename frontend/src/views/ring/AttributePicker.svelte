@@ -1,10 +1,10 @@
 <script lang="ts">
-  /** Selects the attributes of a node that are written beside its peers. */
+  /** Lets the user choose which attributes of the node are shown next to each peer on the ring. */
   import type { Run } from "../../run/run.svelte";
 
   let { run }: { run: Run } = $props();
 
-  /** More lines would not fit beside a peer: one more replaces the one chosen first. */
+  /** At most this many attributes fit next to a peer. Choosing another one replaces the oldest choice. */
   const MAX_CHOSEN = 4;
   const chosen = $derived(run.ringAttributes);
 
@@ -16,7 +16,7 @@
 </script>
 
 {#if run.hasLook}
-  <!-- The node has chosen what matters, and the ring gets the room. -->
+  <!-- The node's `_look_` already shows what matters, so a small menu is enough and leaves more space for the ring. -->
   <select
     aria-label="Attribute on the ring"
     value={chosen[0] ?? ""}

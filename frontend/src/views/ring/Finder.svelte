@@ -1,5 +1,7 @@
 <script lang="ts">
-  /** A field that selects a peer by its number or a key by its name: on a crowded ring they are hard to hit. */
+  /**
+   * A search field that selects a peer by number or a key by name, because they are hard to click on a crowded ring.
+   */
   import type { Run } from "../../run/run.svelte";
 
   let { run }: { run: Run } = $props();

@@ -1,10 +1,10 @@
 <script lang="ts">
-  /** Names the key that the ring follows, and picks another. */
+  /** A menu that shows which key the ring follows, and lets the user choose another key. */
   import type { Run } from "../../run/run.svelte";
 
   let { run }: { run: Run } = $props();
 
-  /** The list of hundreds of keys is made only for somebody who is about to open it. */
+  /** Whether the menu has been hovered or focused. There can be hundreds of keys, so we list them only from then on. */
   let isWanted = $state(false);
   const names = $derived(
     new Set([...(run.pickedKey === null ? [] : [run.pickedKey]), ...(isWanted ? run.keys.map(({ key }) => key) : [])]),

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Banner while the ring shows the local view of a peer. */
+  /** A banner that appears while the ring shows one peer's member list instead of the actual state. */
   import { peerAppearances } from "../../run/peers";
   import type { Run } from "../../run/run.svelte";
 

@@ -1,5 +1,9 @@
 <script lang="ts">
-  /** Selects the actual state or the local view of a peer. Absent in large clusters, whose snapshots lack local views. */
+  /**
+   * A menu that switches the ring between the actual state and one peer's member list.
+   *
+   * It is hidden for large clusters, because their snapshots do not contain individual member lists.
+   */
   import { blockOf } from "../../run/peers";
   import type { Run } from "../../run/run.svelte";
 

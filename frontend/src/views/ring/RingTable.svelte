@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The ring as tables: peers, faults and keys. */
+  /** Shows the contents of the ring as three tables: peers, active faults and keys. */
   import { attributeAt } from "../../run/attributes";
   import { address, crashedReplicas, peerAppearances as looksOf } from "../../run/peers";
   import type { Run } from "../../run/run.svelte";

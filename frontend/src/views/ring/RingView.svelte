@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The ring of a run, or its peers, faults and keys as tables. */
+  /** The "Ring" tab. It shows the ring with its menus and legend, or the same data as tables. */
   import { tick } from "svelte";
   import Cells from "../../ring/Cells.svelte";
   import { collectMarksInSight } from "../../ring/legend/inSight.svelte";
@@ -25,7 +25,7 @@
   ]);
 
   let ring: HTMLElement | undefined = $state();
-  /** The peer from which the keyboard went to the actions, and to which it returns when they close. */
+  /** The peer element that opened the action buttons by keyboard. It gets the focus back when they close. */
   let opener: SVGElement | null = null;
 
   async function enterActions({ key, target }: KeyboardEvent) {
@@ -36,7 +36,7 @@
     ring?.querySelector<HTMLElement>(".actions button:enabled")?.focus();
   }
 
-  /** The button that had the focus is gone. */
+  /** Restore the keyboard focus after the action buttons have closed, since the focused button no longer exists. */
   async function leaveActions() {
     await tick();
     if (document.activeElement === document.body) opener?.focus();
@@ -104,7 +104,7 @@
   .above {
     grid-area: above;
   }
-  /* A circle leaves its corners free. */
+  /* The menus overlap the ring's area, because a circle leaves the corners empty. */
   .tools {
     z-index: 1;
     display: flex;

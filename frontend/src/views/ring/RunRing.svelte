@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The ring of a run: the actual state, or the local view of a peer. */
+  /** Connects the ring picture to a `Run`: it passes on the run's state and selection, and provides the tooltips. */
   import type { Snippet } from "svelte";
   import Picture from "../../ring/Picture.svelte";
   import type { RingDifferences, RingPositions, RingTarget } from "../../ring/Ring.svelte";
@@ -14,9 +14,9 @@
     over,
   }: {
     run: Run;
-    /** Differences to another run. */
+    /** The peers and keys to mark because they differ in another run. */
     differs?: RingDifferences | null;
-    /** Drawn over the ring: the actions of the selected peer. */
+    /** Content to render on top of the ring, such as the action buttons of the selected peer. */
     over?: Snippet<[RingPositions]>;
   } = $props();
 
@@ -35,7 +35,8 @@
 
   function tooltip(pointed: RingTarget) {
     if ("peer" in pointed) {
-      if (!differs && run.selection?.type === "peer" && run.selection.peer === pointed.peer) return null; // its card says it
+      // The selected peer needs no tooltip, because its card shows the same information.
+      if (!differs && run.selection?.type === "peer" && run.selection.peer === pointed.peer) return null;
       const peer = shown.peers[pointed.peer - 1]!;
       return {
         title: `Peer ${peer.peer} · ${address(peer.peer)}${at(peer)}`,
