@@ -1,4 +1,14 @@
-"""Searches for schedules that violate a guarantee, and shrinks them."""
+"""The failure search: find a run that violates a guarantee, and shrink it to a small scenario.
+
+1. A `SchedulePlan`, such as `RandomSchedules`, generates *schedules*: scenarios with faults and
+   client operations. Each schedule uses one *fault class*, such as "loss" or "crash".
+2. `hunt` runs the schedules and checks their properties. A `Violation` counts unless it has an
+   *exemption* (see `excuses`), which means that the peers do not promise to avoid it.
+3. The violating run is shrunk, and reported as a `Finding`. `Coverage` shows what was tested.
+
+Start with `search`. Then read `parts`, which explains the *swarm*: the schedules that choose their
+faults while the run is in progress. `profiles` has everything that depends on the kind of peer.
+"""
 
 from ringscope.hunting.coverage import Coverage
 from ringscope.hunting.finding import Finding
@@ -17,6 +27,6 @@ __all__ = [
     "SchedulePlan", "SearchProgress", "Violation", "hunt", "quiet_scenario", "search",
 ]  # fmt: skip
 
-#: Names of release 0.6.
+#: Aliases for programs that were written for release 0.6.
 Random, Every, Plan, nothing = RandomSchedules, ExhaustiveSchedules, SchedulePlan, quiet_scenario
 Tried, Broken = SearchProgress, Violation

@@ -1,7 +1,8 @@
-"""Schedules aimed at one key: at its replicas, their messages, and the ticks in which they change.
+"""Generate schedules that target one key and the hand-over of its copies between replicas.
 
-Faults at random peers and ticks hardly ever meet the few messages that decide a hand-over.  Each
-class here is a function that changes the group in one way, and a line in `AIMED`.
+Faults at random peers and ticks rarely hit the few messages that decide a hand-over. Each fault
+class in this module therefore changes the group in one specific way while clients use the key. To
+add a class, write a function that takes an `AimedBuilder`, and list it in `AIMED`.
 """
 
 from collections.abc import Callable, Sequence
@@ -19,17 +20,20 @@ from ringscope.scenario import Scenario
 T = TypeVar("T")
 Kinds: TypeAlias = Sequence[type[ClientOperation]]
 
-#: Operations, weighted by repetition.  Probes mostly read: a write would cover up a stale copy.
+#: Kinds of operations, repeated to weight the random choice. Probes are mostly reads, because a
+#: write would hide a stale copy.
 _WRITES: Kinds = (*(Update,) * 6, Delete, Create)
 _PROBES: Kinds = (*(Read,) * 24, Create, *_WRITES)
 _CROWDS: Sequence[Kinds] = ((Update,), _WRITES, (*_WRITES, Read, Read))
 
 
 class AimedBuilder:
-    """Builds the actions of one schedule.
+    """Collects the faults and client operations of a schedule that targets one key.
 
-    now: the tick that it has reached; calm: the tick by which all faults are over.
-    members: the peers that are up after the actions so far.
+    Attributes:
+        now: The tick at which the next fault is added. `wait` advances it.
+        calm: The tick by which faults should be over.
+        members: The peers that are up after the actions added so far.
     """
 
     def __init__(self, scenario: Scenario, randbelow: RandBelow, at: GenerationContext) -> None:
@@ -39,42 +43,49 @@ class AimedBuilder:
         self.faults: list[Action] = []
         self.operations: list[Action] = []
         self._size = scenario.peers
-        self._returns: dict[int, Action] = {}  # by absent peer: what brings it back
+        # Maps each absent peer to the action that brings it back.
+        self._returns: dict[int, Action] = {}
 
     def choose(self, items: Sequence[T]) -> T:
-        """Return a random one of `items`."""
+        """Return a random element of `items`."""
         return items[self.randbelow(len(items))]
 
     def sample(self, peers: Sequence[T], count: int) -> list[T]:
-        """Return `count` different ones of `peers`, or all if they are fewer."""
+        """Return `count` distinct random elements of `peers`, or all if there are fewer."""
         rest = [*peers]
         return [rest.pop(self.randbelow(len(rest))) for _ in range(min(count, len(rest)))]
 
     def wait(self, least: int, most: int) -> None:
-        """Let some ticks pass, as far as there is time for faults."""
+        """Advance `now` by `least` to `most` ticks, but not past the last tick for faults."""
         self.now = max(self.now, min(self.now + self.choose(range(least, most + 1)), self.calm - 1))
 
     # --- peers ------------------------------------------------------------------------------------
 
     @property
     def replicas(self) -> Sequence[int]:
-        """The replica set of the key among the members."""
+        """The current members that are replicas of the targeted key."""
         return Ring(self.members, *self.scenario.placement).replicas(self.key)
 
     def victims(self, count: int) -> list[int]:
-        """Return up to `count` members, but not all; mostly the replicas come first."""
+        """Choose up to `count` members to stop, but never all of them.
+
+        Three times out of four, the replicas of the key are chosen before other members.
+        """
         first = self.sample(self.replicas, count) if self.randbelow(4) else []
         chosen = dict.fromkeys(first + self.sample(self.members, count))
         return [*chosen][: min(count, len(self.members) - 1)]
 
     def leave(self, peer: int) -> None:
-        """Let a member leave."""
+        """Make `peer` leave the group at the current tick."""
         self.members.remove(peer)
         self.faults.append(Leave(self.now, peer))
         self._returns[peer] = Join(self.now, peer)
 
     def crash(self, peer: int, keep: bool | None = None) -> None:
-        """Crash a member; `keep`: whether its disk survives, by chance if None."""
+        """Crash `peer` at the current tick.
+
+        `keep` says whether the peer keeps its disk when it restarts. If None, that is random.
+        """
         self.members.remove(peer)
         self.faults.append(Fail(self.now, peer))
         keep = self.choose((False, True)) if keep is None else keep
@@ -82,16 +93,19 @@ class AimedBuilder:
 
     @property
     def crashed(self) -> list[int]:
-        """The peers that have crashed and are not back."""
+        """The peers that have crashed and have not restarted."""
         return [peer for peer, back in self._returns.items() if isinstance(back, Restart)]
 
     @property
     def newcomer(self) -> int:
-        """The number of the next new peer."""
+        """The number that the next new peer will get."""
         return self._size + 1
 
     def start(self, peer: int | None = None) -> None:
-        """Start `peer`; by default bring back an absent one, or add a new one if there is none."""
+        """Start `peer` at the current tick.
+
+        By default, start a random peer that has crashed or left, or a new peer if none is absent.
+        """
         peer = peer or self.choose([*self._returns] or [self.newcomer])
         self._size = max(self._size, peer)
         self.members.append(peer)
@@ -100,18 +114,21 @@ class AimedBuilder:
     # --- messages ---------------------------------------------------------------------------------
 
     def until(self, least: int, most: int) -> int:
-        """Return the end of a fault that begins now."""
+        """Return a random end tick for a fault that begins now and lasts `least` to `most` ticks.
+
+        The fault is shortened to end by tick `calm`, but it lasts at least one tick.
+        """
         return max(self.now + 1, min(self.now + self.choose(range(least, most + 1)), self.calm))
 
     def hinder(self, source: int, targets: Sequence[int]) -> None:
-        """Stop or delay the messages from `source`, too briefly for a peer to be removed."""
+        """Block or delay messages from `source` to `targets`, too briefly to cause a removal."""
         if others := tuple(sorted(peer for peer in targets if peer != source)):
             links, until = LinkSet((source,), others, not self.randbelow(4)), self.until(3, 12)
             cut, late = Cut(self.now, links, until), Delay(self.now, (2, 8), links, until)
             self.faults.append(self.choose((cut, cut, late, Clog(self.now, links, until))))
 
     def hide(self, peer: int, until: int) -> None:
-        """Put `peer` out of reach: it stands still, or its links are cut, clogged or very slow."""
+        """Make `peer` unreachable until tick `until`, by pausing or slowing it or its links."""
         outward, inward = (
             LinkSet((peer,), None, False, "targets"),
             LinkSet(None, (peer,), False, "sources"),
@@ -125,7 +142,11 @@ class AimedBuilder:
         )))  # fmt: skip
 
     def disturb(self, before: Sequence[int]) -> None:
-        """Perhaps disturb the hand-over from the replica set `before`, or the whole network."""
+        """Usually add a random network fault that disturbs the hand-over of the key.
+
+        The fault affects either all links, or links from the old replicas (`before`) to the current
+        replicas.
+        """
         match self.randbelow(6):
             case 0:
                 loss = self.choose((0.05, 0.1, 0.2, 0.3))
@@ -142,13 +163,16 @@ class AimedBuilder:
     # --- clients ----------------------------------------------------------------------------------
 
     def ask(self, kind: type[ClientOperation], tick: int, via: int | None = None) -> None:
-        """Add an operation on the key; without `via` any live member coordinates it."""
+        """Add a client operation on the targeted key, unless `tick` is outside the run.
+
+        `via` is the coordinator. If it is None, any live member coordinates.
+        """
         value = f"v{len(self.operations) + 1}" if kind.stores else None
         if 0 <= tick < self.scenario.ticks:
             self.operations.append(kind(tick, self.key, value, via))
 
     def write_narrowly(self) -> list[int]:
-        """Add a write that only just reaches its quorum; return the replicas that it reaches."""
+        """Add a write that reaches only a bare quorum, and return the replicas that it reaches."""
         via, replicas = self.choose(self.members), self.replicas
         spare = max(0, len(replicas) - self.scenario.write_quorum)
         missed = self.sample([peer for peer in replicas if peer != via], spare)
@@ -159,14 +183,18 @@ class AimedBuilder:
     def probe(
         self, count: int, ticks: int, via: Sequence[int | None] = (None,), kinds: Kinds = _PROBES
     ) -> None:
-        """Spread `count` operations over the next `ticks` ticks."""
+        """Spread `count` client operations on the key over the next `ticks` ticks.
+
+        Each has a random coordinator from `via` and a random kind from `kinds`. From tick `calm`
+        on, all operations are reads.
+        """
         for place in range(count):
             tick = self.now + 1 + (place * ticks + self.randbelow(ticks)) // count
             self.ask(self.choose(kinds) if tick < self.calm else Read, tick, self.choose(via))
 
 
 def _crowd(plan: AimedBuilder) -> None:
-    """A burst of writers, then a steady stream of them."""
+    """Add a burst of concurrent writes to the key, followed by a steady stream of writes."""
     homes = plan.sample(plan.members, 1 + plan.randbelow(4))
     kinds = plan.choose(_CROWDS)
     spread, apart = 1 + plan.randbelow(2), 1 + plan.randbelow(4)
@@ -179,12 +207,15 @@ def _crowd(plan: AimedBuilder) -> None:
 
 
 def _rejoin(plan: AimedBuilder) -> None:
-    """Replicas go, and come back around a write that others miss; three times."""
+    """Stop replicas, and bring them back just after a write that reaches only a bare quorum.
+
+    This is repeated three times.
+    """
     for _ in range(3):
         gone = plan.victims(plan.choose((1, 1, 1, 2)))
         for peer in gone:
             (plan.leave if plan.randbelow(6) else plan.crash)(peer)
-        plan.ask(Create, plan.now + 2)  # a client may have deleted it
+        plan.ask(Create, plan.now + 2)  # A client may have deleted the key.
         plan.wait(8, 14)
         reached = plan.write_narrowly()
         plan.wait(0, plan.choose((1, 4)))
@@ -192,7 +223,7 @@ def _rejoin(plan: AimedBuilder) -> None:
             plan.start()
         if not plan.randbelow(3):
             plan.disturb(reached)
-        plan.wait(2, 2)  # they have joined, and stabilisation begins
+        plan.wait(2, 2)  # By then the peers have joined, and stabilisation begins.
         if plan.randbelow(3):
             behind = [peer for peer in plan.replicas if peer not in reached]
             for peer in reached:
@@ -203,7 +234,7 @@ def _rejoin(plan: AimedBuilder) -> None:
 
 
 def _exodus(plan: AimedBuilder) -> None:
-    """About as many peers as a key has replicas leave together."""
+    """Make several peers leave at almost the same time, about as many as the key has replicas."""
     before, apart = plan.replicas, plan.choose((0, 0, 2))
     for peer in plan.victims(len(before) + plan.choose((-1, 0, 0, 0, 1, 2))):
         plan.leave(peer)
@@ -213,7 +244,7 @@ def _exodus(plan: AimedBuilder) -> None:
 
 
 def _growth(plan: AimedBuilder) -> None:
-    """Up to twelve peers join together."""
+    """Make two to twelve new peers join at almost the same time."""
     before, apart = plan.replicas, plan.choose((0, 0, 1))
     for _ in range(2 + plan.randbelow(11)):
         plan.start()
@@ -223,7 +254,7 @@ def _growth(plan: AimedBuilder) -> None:
 
 
 def _turnover(plan: AimedBuilder) -> None:
-    """Waves of leaves, crashes and starts, the next one often before a hand-over is complete."""
+    """Add waves of leaves, crashes and starts, often too close for a hand-over to complete."""
     for _ in range(2 + plan.randbelow(3)):
         before = plan.replicas
         plan.write_narrowly()
@@ -238,7 +269,7 @@ def _turnover(plan: AimedBuilder) -> None:
 
 
 def _stranded(plan: AimedBuilder) -> None:
-    """One to three peers restart while they are cut off from the rest; both sides have clients."""
+    """Restart up to three peers while they are cut off, with clients on both sides of the cut."""
     peers = plan.victims(1 + plan.randbelow(3))
     if not peers:
         return
@@ -253,7 +284,7 @@ def _stranded(plan: AimedBuilder) -> None:
 
 
 def _blackout(plan: AimedBuilder) -> None:
-    """All peers crash in one tick and restart, mostly with their disks."""
+    """Crash all peers in the same tick and restart them, usually with their disks."""
     before, peers = plan.replicas, [*plan.members]
     keep, apart = plan.choose((True, True, True, None)), plan.choose((0, 0, 3))
     for peer in peers:
@@ -267,7 +298,7 @@ def _blackout(plan: AimedBuilder) -> None:
 
 
 def _founding(plan: AimedBuilder) -> None:
-    """Clients and crashes come in the first ticks, while the group is still forming."""
+    """Add client operations and crashes in the first ticks, while the group is still forming."""
     plan.ask(Create, plan.randbelow(4))
     plan.now = 0
     for _ in range(plan.choose((1, 1, 2, 2, 3))):
@@ -283,7 +314,10 @@ def _founding(plan: AimedBuilder) -> None:
 
 
 def _outage(plan: AimedBuilder) -> None:
-    """Most or all peers go down within a few ticks; then peers come and go, and some stay away."""
+    """Crash most or all peers in quick succession, then start and stop peers at random.
+
+    Some peers may never come back.
+    """
     keep, apart = plan.choose((True, True, True, None)), plan.choose((0, 0, 3, 12))
     for peer in plan.sample(plan.members, len(plan.members) - plan.choose((0, 0, 0, 1, 2))):
         plan.crash(peer, keep)
@@ -316,7 +350,7 @@ def _outage(plan: AimedBuilder) -> None:
 
 
 def _severed(plan: AimedBuilder) -> None:
-    """A link stays cut while the replicas change, or a peer restarts while it is cut off."""
+    """Cut a link for good while the replicas change, or restart a peer while it is cut off."""
     if len(plan.members) < 3:
         return
     if plan.randbelow(3):
@@ -343,7 +377,10 @@ def _severed(plan: AimedBuilder) -> None:
 
 
 def _haste(plan: AimedBuilder) -> None:
-    """Writers with little time meet changes of the replicas; long afterwards clients only read."""
+    """Crash and restart replicas while writes are in progress.
+
+    Schedules of this class usually have a short operation timeout; see `schedules._vary_group`.
+    """
     for _ in range(1 + plan.randbelow(3)):
         gone = plan.victims(1 + plan.randbelow(2))
         for kind in plan.sample((Create, Create, Delete, Update), 3):
@@ -358,9 +395,9 @@ def _haste(plan: AimedBuilder) -> None:
 
 
 def _survivor(plan: AimedBuilder) -> None:
-    """One replica is out of reach in some way while all other peers reboot, and go on without it.
+    """Make one replica unreachable while all other peers restart and accept a write without it.
 
-    Then it is back, with its old ring and its old copy, and clients ask it first.
+    The replica then returns with an outdated ring and copy, and most of the next clients use it.
     """
     if len(plan.members) < 3:
         return
@@ -379,7 +416,7 @@ def _survivor(plan: AimedBuilder) -> None:
     plan.probe(2, max(1, until - plan.now), others)
     plan.now = max(plan.now, until - plan.choose(range(6, 16)))
     writer = plan.choose(others)
-    if plan.randbelow(4):  # another replica misses the write, too
+    if plan.randbelow(4):  # Make a second replica miss the write.
         missing = plan.choose([one for one in plan.replicas if one not in (peer, writer)] or others)
         if missing != writer:
             plan.faults.append(
@@ -391,7 +428,7 @@ def _survivor(plan: AimedBuilder) -> None:
     plan.probe(8, 40)
 
 
-#: The classes by name.
+#: Maps the name of each fault class to the function that generates its actions.
 AIMED: dict[str, Callable[[AimedBuilder], None]] = {
     "crowd": _crowd,
     "rejoin": _rejoin,
@@ -406,20 +443,23 @@ AIMED: dict[str, Callable[[AimedBuilder], None]] = {
     "haste": _haste,
     "survivor": _survivor,
 }
-#: By class that came later, the first rules under which it is tried by default.  Under older rules
-#: every schedule keeps its number.
+#: The first version of the rules under which each of these classes is tried by default. Leaving
+#: them out under older rules keeps the numbering of the schedules stable.
 LATER_CLASSES = {"survivor": 9}
-#: Those that aim at the rules of the built-in store.
+#: The fault classes that are specific to the protocol of the built-in store.
 STORE_CLASSES = ("founding", "outage", "severed", "haste", "survivor")
 
 
 def aimed_actions(
     faults: str, operations: int, scenario: Scenario, randbelow: RandBelow, at: GenerationContext
 ) -> list[Action]:
-    """Return the faults of a schedule of class `faults`, and at most `operations` operations."""
+    """Return the actions of a schedule for `faults`, the name of a fault class in `AIMED`.
+
+    The faults come first in the list, followed by at most `operations` client operations.
+    """
     plan = AimedBuilder(scenario, randbelow, at)
     plan.ask(Create, plan.now)
-    # When all has long been calm, the key must be available.
+    # The key must be available again at the end, long after the last fault.
     last = scenario.ticks - scenario.operation_timeout - 1
     plan.ask(Read, last - 5)
     plan.ask(Update, last)

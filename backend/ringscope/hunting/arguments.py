@@ -1,4 +1,4 @@
-"""Reads what a search is told, alike for the shell, the server and the library."""
+"""Validate the arguments of a search, in the same way for the shell, the server and the library."""
 
 import logging
 import sys
@@ -10,12 +10,15 @@ from typing import Any
 
 from ringscope.scenario import ScenarioError
 
-#: One name, several in one text with commas between them, or several texts.
+#: One name, a string of comma-separated names, or an iterable of such strings.
 Names = Iterable[str] | str
 
 
 def read_names(parameter: str, given: Names) -> tuple[str, ...]:
-    """Return the names in small letters; raises `ScenarioError` for anything but texts."""
+    """Split `given` at commas, and return the names in lower case.
+
+    Raises `ScenarioError`, which names `parameter`, if `given` contains anything but strings.
+    """
     texts = [*given] if isinstance(given, Iterable) and not isinstance(given, str) else [given]
     if others := [one for one in texts if not isinstance(one, str)]:
         raise ScenarioError(f"{parameter} takes a name or a list of names, found {others[0]!r}")
@@ -24,7 +27,7 @@ def read_names(parameter: str, given: Names) -> tuple[str, ...]:
 
 
 def check_whole(parameter: str, given: object, low: int, high: int | None = None) -> None:
-    """Raise `ScenarioError` unless `given` is a whole number within the bounds."""
+    """Raise `ScenarioError` unless `given` is an integer from `low` to `high`, inclusive."""
     if (
         not isinstance(given, Integral)
         or int(given) < low
@@ -35,7 +38,10 @@ def check_whole(parameter: str, given: object, low: int, high: int | None = None
 
 
 def _as_whole(given: Any) -> Any:
-    """Return a number such as `1e3` as an `int`, and infinity as a huge one; all else stays."""
+    """Convert a whole float such as `1e3` to `int`, and infinity to `sys.maxsize`.
+
+    Any other value is returned unchanged.
+    """
     if isinstance(given, Real) and float(given) == inf:
         return sys.maxsize
     is_whole_float = isinstance(given, float) and given.is_integer()
@@ -43,7 +49,7 @@ def _as_whole(given: Any) -> Any:
 
 
 def _read_from_zero(parameter: str, given: Any, high: int | None = None) -> int:
-    """Return a whole number; a negative one counts as 0, with a warning."""
+    """Validate an integer from 0 to `high`. A negative integer becomes 0, with a warning."""
     if isinstance(given, Integral) and int(given) < 0:
         logging.getLogger("ringscope").warning("%s is %s, so 0 is used instead", parameter, given)
         return 0
@@ -52,6 +58,6 @@ def _read_from_zero(parameter: str, given: Any, high: int | None = None) -> int:
 
 
 def check_seconds(given: object) -> None:
-    """Raise `ScenarioError` unless `given` is a number; a negative one means that time is over."""
+    """Raise `ScenarioError` unless `given` is a number other than NaN. It may be negative."""
     if not isinstance(given, Real | Decimal) or isnan(given):
         raise ScenarioError(f"seconds must be a number, found {given!r}")

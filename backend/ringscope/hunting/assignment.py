@@ -1,7 +1,8 @@
-"""Schedules for a student's C++ that ask only what the course's assignment asks.
+"""Generate schedules for a student's C++ that stay within the course's assignment.
 
-That is: crashes and lost messages, the whole group, clients from tick 100 on, each key created
-once, and no two operations on a key at the same time.  Other faults have to be named.
+The only faults are crashes and lost messages, and the group keeps its full size. Clients start at
+tick 100, create each key once, and never use a key concurrently. The search tries other faults only
+if the user names them.
 """
 
 import re
@@ -21,22 +22,22 @@ from ringscope.randomness import RandomStream
 from ringscope.scenario import Scenario
 from ringscope.simulation.inputs import RunInputs
 
-#: The classes in the order in which they take turns; a store's also without any fault.
+#: The fault classes that are used in rotation, for a key-value store and for a failure detector.
 STORE_TURNS, DETECTOR_TURNS = ("none", "crash", "crash", "loss"), ("crash", "loss")
-#: Ticks between two operations on a key; one takes two.
+#: The minimum number of ticks between two operations on a key. An operation takes two ticks.
 APART = 4
-#: The share of messages that the course loses.
+#: The probability of message loss in the course's tests.
 _LOSS = 0.1
 _KEYS = [f"k{number}" for number in range(200)]
 
 
 def course_classes(scenario: Scenario) -> Sequence[str]:
-    """Return the classes of faults that the assignment has, in the order of their turns."""
+    """Return the fault classes that the assignment covers, in the order of their rotation."""
     return STORE_TURNS if scenario.capabilities.has_clients else DETECTOR_TURNS
 
 
 def without_example(scenario: Scenario) -> Scenario:
-    """Return `scenario`, but without its lines if it is the example that a folder plays."""
+    """Return `scenario`, without its timeline if that is just the code's default example."""
     assert scenario.code is not None
     lines = re.findall(r"^AT .*", scenario.code.scenario or "", re.MULTILINE)
     return scenario.with_(timeline=[]) if lines == [*map(str, scenario.timeline)] else scenario
@@ -45,9 +46,10 @@ def without_example(scenario: Scenario) -> Scenario:
 def course_schedule(
     scenario: Scenario, faults: str, operations: int, randbelow: RandBelow
 ) -> Scenario:
-    """Return `scenario` with faults of one of the `course_classes`, and clients that aim at them.
+    """Return `scenario` with random faults of the class `faults`, and clients if it is a store.
 
-    It gets longer if there is no time to recover otherwise.
+    `faults` must be one of `course_classes`. The length of the run is adjusted, so that the peers
+    have time to recover.
     """
     start, limits = settle_tick(scenario), recovery_limits(scenario)
     crash = start + APART + randbelow(12)
@@ -75,7 +77,8 @@ def course_schedule(
             during = range(start + APART, during.stop)
             actions.append(Drop(start + APART, _LOSS, until=during.stop))
         end = during.stop + 3 * APART
-        if not is_lossy and randbelow(4) == 0:  # writers keep off, so all copies must be restored
+        # Sometimes we delay the writes, so that stabilisation alone has to restore all copies.
+        if not is_lossy and randbelow(4) == 0:
             end = crash + limits.copies + APART
             during = range(end, end + APART)
         actions += _clients(keys, start, during, scenario, randbelow)
@@ -86,7 +89,11 @@ def course_schedule(
 
 
 def one_at_a_time(actions: Iterable[Action], scenario: Scenario) -> Iterator[Action]:
-    """Yield `actions` with clients like the course's: each key is created once, none contended."""
+    """Yield `actions`, adjusted so that the clients behave like those in the course's tests.
+
+    An operation is dropped if it is within `APART` ticks of another one on the same key. A second
+    create of a key becomes an update. The operations already in `scenario` count too.
+    """
     own = [one for one in scenario.timeline if isinstance(one, ClientOperation)]
     created = {one.key for one in own if isinstance(one, Create)}
     used = {(one.key, one.tick) for one in own}
@@ -104,7 +111,7 @@ def one_at_a_time(actions: Iterable[Action], scenario: Scenario) -> Iterator[Act
 
 
 def is_contended(scenario: Scenario) -> bool:
-    """Return whether two operations on a key are closer than the course's ever are."""
+    """Return whether any two operations on the same key are fewer than `APART` ticks apart."""
     used = sorted((a.key, a.tick) for a in scenario.timeline if isinstance(a, ClientOperation))
     return any(one[0] == two[0] and two[1] - one[1] < APART for one, two in pairwise(used))
 
@@ -112,7 +119,7 @@ def is_contended(scenario: Scenario) -> bool:
 def _some_keys(
     scenario: Scenario, holders: Sequence[int], count: int, randbelow: RandBelow
 ) -> Sequence[str]:
-    """Return keys, if possible such that these peers have them."""
+    """Return up to `count` random keys, preferring keys that all of `holders` are replicas of."""
     assert scenario.code is not None
     scenario.code.prepare(_KEYS)
     ring = Ring(range(1, scenario.peers + 1), *scenario.placement)
@@ -123,9 +130,9 @@ def _some_keys(
 def _clients(
     keys: Sequence[str], start: int, during: range, scenario: Scenario, randbelow: RandBelow
 ) -> Iterator[ClientOperation]:
-    """Yield for each key its create, a write `during` these ticks, and two reads after them.
+    """Yield four operations for each key: a create, a write in the ticks `during`, and two reads.
 
-    Half of them go through one peer, which thus has several operations at a time.
+    About half of all operations use the same coordinator, so that it handles several at a time.
     """
     home = 1 + randbelow(scenario.peers)
 
@@ -145,9 +152,10 @@ def _clients(
 
 @lru_cache(maxsize=4)
 def _repair_ticks(quiet: Scenario) -> range:
-    """Return how long after a crash this solution removes the peer and restores its copies.
+    """Measure when the student's code removes a crashed peer and restores the lost copies.
 
-    A race with that lasts a tick or two, so clients have to aim.
+    Returns a range of ticks relative to the crash, taken from a trial run. A write can race with
+    this repair for only a tick or two, so the clients need to know when it happens.
     """
     start, ticks = settle_tick(quiet), list[int]()
     crash, victim = start + APART, min(4, quiet.peers)

@@ -1,4 +1,4 @@
-"""Plays one schedule of a search, and judges it."""
+"""Run a single schedule of a search, and check it for violations."""
 
 from collections.abc import Callable, Collection, Sequence
 from math import inf
@@ -16,14 +16,20 @@ from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.play import EventDispatcher, play
 from ringscope.time_limit import until
 
-#: The properties that are due only after a calm.
+#: The properties that have to hold only after a fault-free period.
 LIVENESS = ("progress", "convergence", "eventually")
 #: The properties whose verdict can depend on when the last late message has arrived.
 _TIMED = (*LIVENESS, "completeness", "agreement", "replicas", "durability")
 
 
 class Violated(NamedTuple):
-    """A violation in schedule `number`."""
+    """A run that violated a guarantee, with the scenario and seed that reproduce it.
+
+    Attributes:
+        number: The number of the schedule.
+        faults: The name of the schedule's fault class.
+        broken: The violation.
+    """
 
     number: int
     faults: str
@@ -40,10 +46,17 @@ def find_violation(
     reached: Reached | None = None,
     is_lean: bool = False,
 ) -> Violation | None:
-    """Return the first violation of a run; that of a buggy store only if its bug is the cause.
+    """Run `scenario` and return the first violation that counts, or None.
 
-    reached: counts what the run has checked.
-    is_lean: see `first_violation`; the search confirms each finding.
+    With a deliberately buggy store, a violation is ignored if the correct store also fails in the
+    same scenario. That comparison is skipped if `promise` is not empty.
+
+    Args:
+        promise: The properties whose violations count even if they have an exemption.
+        drive: Advances the cluster to the end of the run.
+        reached: If given, collects statistics on what the run has checked.
+        is_lean: Whether to allow the faster network. The caller must confirm a violation without
+            it.
     """
     if reached is None:
         broken = first_violation(scenario, seed, promise, drive, is_lean=is_lean)
@@ -57,7 +70,10 @@ def find_violation(
 
 
 def _count_checks(checks: Sequence[RunCheck], broken: Violation | None, reached: Reached) -> None:
-    """Count a run; a violation that was not confirmed as `broken` shows nothing either way."""
+    """Add the checks of one run to `reached`.
+
+    If `broken` is None, a violated check was not confirmed, so it counts as not checked at all.
+    """
     reached.checks.add_run(
         RunCheck(check.name) if check.is_violated and not broken else check for check in checks
     )
@@ -75,7 +91,11 @@ def _draw(plan: SchedulePlan, number: int) -> Schedule | Swarm:
 def attempt(
     plan: SchedulePlan, number: int, promise: Collection[str], reached: Reached
 ) -> tuple[Schedule | Swarm, Violated | None]:
-    """Play schedule `number`, add to what has been `reached`, and return it with its violation."""
+    """Run schedule `number` of `plan`, and return the schedule and its violation, if any.
+
+    The coverage of the run is added to `reached`. `promise` names the properties whose violations
+    count even if they have an exemption.
+    """
     drawn = _draw(plan, number)
     if isinstance(drawn, Schedule):
         drive = _driver(drawn, number, reached)
@@ -83,7 +103,7 @@ def attempt(
         return drawn, Violated(number, drawn.faults, broken, *drawn[:2]) if broken else None
     checks: list[RunCheck] = []
     if broken := _play_swarm(drawn, number, promise, reached, checks):
-        with until(inf):  # what has been seen must not get lost
+        with until(inf):  # Ignore the time limit, so that the violation is not lost.
             broken = _confirm(plan, drawn, number, promise, broken)
     _count_checks(checks, broken, reached)
     return drawn, Violated(number, SWARM, broken, drawn.played, number) if broken else None
@@ -92,10 +112,15 @@ def attempt(
 def _confirm(
     plan: SchedulePlan, swarm: Swarm, number: int, promise: Collection[str], seen: Violation
 ) -> Violation | None:
-    """Return the violation to report for a `swarm` that has shown `seen`; None if there is none."""
-    # What counts is the run of the swarm's text.  If that shows nothing, a finding will say so.
+    """Rerun the scenario that `swarm` recorded, and return the violation to report, or None.
+
+    `seen` is the violation that occurred while the swarm was running.
+    """
+    # The rerun takes precedence. If it passes, we report `seen`, and the finding is later marked as
+    # not repeatable.
     broken = first_violation(swarm.played, number, promise)
-    # But only the text tells the properties of the replays, which put off when liveness is due.
+    # The exception is a false alarm caused by replayed messages. They postpone the deadline for
+    # liveness, but the properties see them only in the rerun.
     if not broken and swarm.replayed and seen.property in _TIMED:
         again = cast(Swarm, _draw(plan, number))
         if _play_swarm(again, number, promise, Reached(), []) == seen:

@@ -1,7 +1,7 @@
-"""Tells the clients where a read is most likely to show a lost write.
+"""Choose the reads that are most likely to reveal a lost write.
 
-Operations are too few to read each key at each peer.  So the audit looks for the keys in the dicts
-of the peers.  It only aims the reads, and their answers are judged like any others.
+A schedule has too few operations to read every key at every peer. The audit therefore looks for the
+keys in the dicts of each node. This only selects the reads. Their answers are checked as usual.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -14,12 +14,16 @@ from ringscope.nodes.values import describe
 def doubtful_reads(
     nodes: Iterable[Node], keys: Iterable[str], peers: Sequence[int]
 ) -> Iterator[tuple[str, int]]:
-    """Yield each of `keys` with one of `peers` that lacks it, or else with those that disagree."""
+    """Yield the (key, peer) pairs at which a read may return a missing or stale value.
+
+    If some of `peers` lack a key, the first of them is yielded. Otherwise, if the peers have
+    different values for the key, one peer is yielded for each value.
+    """
     tables = {node.id: _tables(node) for node in nodes if node.id in peers}
     for key in keys:
         opinions: dict[str | None, int] = {}
         for peer in peers:
-            # The methods of `dict` itself leave no trace in a node's `store`.
+            # We call the methods of `dict` directly, so that a node's `store` records no access.
             entries = (dict.get(one, key) for one in tables.get(peer, ()) if key in dict.keys(one))
             opinions.setdefault(next(map(describe, entries), None), peer)
         if None in opinions:

@@ -1,7 +1,8 @@
-"""Count, for each property, the schedules of a search that have really checked it.
+"""Count, for each property, how many schedules of a search really checked it.
 
 A search without a finding means little if liveness was never due, or if most schedules were outside
-the node's fault model.  So a search ends with these counts, and does not pass without any.
+the node's fault model. A search therefore reports these counts, and does not pass if an essential
+property was never checked.
 """
 
 from collections import Counter
@@ -19,7 +20,7 @@ from ringscope.hunting.profiles import profile_of
 from ringscope.phrasing import verb
 from ringscope.scenario import Scenario
 
-#: The reason for a history that the checker of consistency could not decide.
+#: The reason that is recorded when a history was too complex for the consistency checker.
 TOO_HARD = "too-hard"
 _TOO_HARD_CLAUSE = "too many operations were concurrent or without an answer"
 _LOST_STATE_CLAUSE = "checking stopped when too many peers had lost their state"
@@ -31,16 +32,15 @@ _PAUSE_WARNING = (
 
 
 class RunCheck(NamedTuple):
-    """What one run has shown about one property.
+    """Whether one run checked one property, and with what result.
 
     Attributes:
-        name: The property.
-        is_checked: The run has violated the property, or could have.
-        is_violated: The run has violated it, and no exemption applies.
-        skipped_for: If the run does not count in full, the name of the reason: a key of
-            `REASONS`, or `TOO_HARD`.
-        lack: If the run gave the property nothing to check, a sentence on what was missing.
-        due: For liveness, whether the run has reached the deadline.
+        name: The name of the property.
+        is_checked: Whether the run violated the property or could have violated it.
+        is_violated: Whether the run violated the property, with no exemption.
+        skipped_for: Why the run does not count in full, as a key of `REASONS` or `TOO_HARD`.
+        lack: If the run gave the property nothing to check, a sentence that says what was missing.
+        due: For a liveness property, the record of whether the run reached the deadline.
     """
 
     name: str
@@ -53,7 +53,11 @@ class RunCheck(NamedTuple):
 
 @dataclass
 class _Counts:
-    """The numbers of runs for one property; `with_peer_down` is None if that does not matter."""
+    """The totals of the `RunCheck` results for one property, as numbers of runs.
+
+    `with_peer_down` counts the checked runs in which a peer was down. It is None for a property
+    that does not record this.
+    """
 
     checked: int = 0
     violated: int = 0
@@ -75,10 +79,11 @@ class _Counts:
 
 
 class CheckCounter:
-    """Adds up the `RunCheck`s of many runs.
+    """Adds up, for each property, how many runs checked, violated or skipped it.
 
     Attributes:
-        paused_runs: The runs in which an invariant was true only without a paused peer.
+        paused_runs: The number of runs in which an invariant held only if paused peers were
+            ignored.
     """
 
     def __init__(self) -> None:
@@ -86,7 +91,7 @@ class CheckCounter:
         self.paused_runs = 0
 
     def add_run(self, checks: Iterable[RunCheck]) -> None:
-        """Count one run."""
+        """Add the results of one run, which has one `RunCheck` for each property."""
         for check in checks:
             counts = self.counts.setdefault(check.name, _Counts())
             counts.checked += check.is_checked
@@ -102,22 +107,22 @@ class CheckCounter:
                     counts.with_peer_down += check.is_checked and due.had_peer_down
 
     def add(self, later: "CheckCounter") -> None:
-        """Add the counts of later runs."""
+        """Merge the counts of `later` into this counter."""
         for name, counts in later.counts.items():
             self.counts.setdefault(name, _Counts()).add(counts)
         self.paused_runs += later.paused_runs
 
 
 class PropertyCheck(msgspec.Struct, frozen=True):
-    """How often a search has checked the property `name`.
+    """How often a search checked the property `name`.
 
     Attributes:
-        checked: The schedules that violated the property, or could have.  For liveness, these
-            are the schedules that stayed free of faults until the deadline.
-        violated: The schedules that violated it.
-        skipped: By the name of the reason, the schedules that do not count in full, mostly because
-            they were outside the fault model.
-        text: All this in sentences, with any warning and with what to declare to check more.
+        checked: The number of schedules that violated the property or could have violated it. For
+            liveness, these are the schedules that stayed free of faults until the deadline.
+        violated: The number of schedules that violated the property.
+        skipped: For each reason, the number of schedules that do not count in full. Most reasons
+            mean that the schedule was outside the fault model.
+        text: The same in sentences, with any warnings and with advice on how to check more.
     """
 
     name: str
@@ -130,10 +135,11 @@ class PropertyCheck(msgspec.Struct, frozen=True):
 def summarize_checks(
     scenario: Scenario, counter: CheckCounter, schedules: int, unchanged: Sequence[str]
 ) -> list[PropertyCheck]:
-    """Return the result for each property, after this number of `schedules` around `scenario`.
+    """Turn the totals in `counter` into a report for each property, with warnings and advice.
 
     Args:
-        unchanged: The invariants that read nothing that has changed in any schedule.
+        schedules: The number of schedules that the search has run.
+        unchanged: The invariants whose inputs never changed in any schedule.
     """
     checks = []
     for name, counts in counter.counts.items():
@@ -149,16 +155,18 @@ def summarize_checks(
 
 
 def find_lacking(checks: Sequence[PropertyCheck], required: Iterable[str]) -> list[str]:
-    """Return the properties that were never checked, and that a search cannot pass without.
+    """Return the properties that keep a search from passing because they were never checked.
 
-    These are the `required` ones.  If nothing but *code* was checked, they are all the others.  A
-    node without any other property can only be checked for exceptions, and passes by that.
+    Normally only the `required` properties can do that. But if nothing except *code* (no
+    exceptions) was checked, all unchecked properties are returned. A node that has no other
+    property passes.
     """
     never = [check.name for check in checks if not check.checked]
     checked = {check.name for check in checks if check.checked}
     if checked <= {Code.name}:
         return never
-    # These two may have no copies to compare, but a client would then notice their violation.
+    # A node may expose no copies for these two properties to compare. A violation would then still
+    # show up as a wrong answer, which consistency detects.
     covered = {"durability", "convergence"} if "consistency" in checked else set()
     return [name for name in never if name in {*required} - covered]
 
@@ -177,7 +185,7 @@ def _describe_counts(name: str, counts: _Counts, schedules: int) -> str:
 
 
 def _advise(scenario: Scenario, name: str, counts: _Counts, schedules: int) -> Iterator[str]:
-    """Yield the warnings for a property, and how it can be checked in more schedules."""
+    """Yield the warnings for the property `name`, and advice on checking it in more schedules."""
     profile = profile_of(scenario)
     if counts.relapsed:
         yield (

@@ -1,4 +1,13 @@
-"""The clients of a swarm schedule: their pace, their mix of operations, and their keys."""
+"""Generate the client operations of a swarm schedule while its run is in progress.
+
+Operations come from four sources:
+
+- Random bursts provide the background load.
+- An *errand* is a client that retries until it has an answer to its read and enough confirmed
+  writes.
+- Follow-up reads check a result through other peers as soon as it is confirmed.
+- Final operations check the data and the progress of the peers after the faults have ended.
+"""
 
 import re
 from collections import defaultdict
@@ -18,30 +27,34 @@ from ringscope.scenario import Scenario
 from ringscope.simulation.cluster import Cluster
 from ringscope.workloads.draws import Draws
 
-#: Writes after the first one of a key, weighted by repetition; a schedule has one of these mixes.
+#: The kinds of writes that follow the first write of a key, repeated to weight the random choice.
+#: Each schedule uses one of these mixes.
 _MIXES: Sequence[Sequence[type[ClientOperation]]] = (
     (Update,), (Update,), (Update, Update, Update, Create), (Update, Update, Create, Delete),
 )  # fmt: skip
-#: Draws of a workload among which a write is looked for.
+#: How many operations are drawn from a workload, at most, in order to get a suitable write.
 _ATTEMPTS = 12
-#: The most reads that the audit adds in the end.
+#: The maximum number of reads that the audit adds at the end of a run.
 _AUDITS = 6
-#: The key of `last_writes` that no other operation has.
+#: A key that only `Clients.last_writes` uses.
 UNUSED_KEY = "last"
 
 
 def _numbers_in(request: Request) -> set[int]:
-    """Return the small numbers in the arguments of `request`, which may be those of peers."""
+    """Return the integers in the arguments of `request`, since they may be peer numbers."""
     return {*map(int, re.findall("[0-9]{1,9}", " ".join(request.operands)))}
 
 
 @dataclass
 class _Errand:
-    """A client that asks one of `peers` again and again, until it has got what it wants.
+    """A client that keeps retrying through `peers` until its operations are complete.
 
-    That is an answer to a read if it `is_reading`, and then so many confirmed `writes`.
-    due: the tick of its next attempt; after: the last transaction before it began.
-    new_leader: the peer that it asks next, before that has settled in its role.
+    Attributes:
+        writes: How many more writes have to be confirmed.
+        is_reading: Whether a read has to be answered before the writes begin.
+        due: The tick of the next attempt.
+        after: The last transaction that started before the errand. Only later answers count.
+        new_leader: A peer that is just becoming leader, and gets the next attempt.
     """
 
     peers: Sequence[int]
@@ -54,14 +67,20 @@ class _Errand:
 
 
 class Clients:
-    """Injects at most `operations` into `cluster`, and adds them to `actions`.
+    """Injects the client operations of a swarm schedule into a running cluster.
 
-    scenario: the one that is searched.
-    absent: by peer that the nemesis has stopped, the tick from which it can be asked again.
-    cut_off: by peer whose links it has blocked, until when.
-    leaders: the peers that have a prominent role; None: the protocol has none.
-    servers: see `Triggers`.
-    asked: the peers that got a client in the last tick; served: the one that ended an errand.
+    Args:
+        scenario: The scenario that the search started from.
+        actions: The list to which each injected operation is appended.
+        operations: The maximum number of operations to inject.
+
+    Attributes:
+        absent: For each peer that the nemesis crashed or paused, the tick at which it is back.
+        cut_off: For each peer whose links the nemesis blocked, the tick at which the block ends.
+        leaders: The peers that currently seem to lead, or None if no leader role is known.
+        servers: The peers with a fixed special job, such as a configuration master.
+        asked: The peers that received an operation in the last tick.
+        served: The peer that completed an errand in the last tick, as a list of at most one.
     """
 
     def __init__(
@@ -77,30 +96,33 @@ class Clients:
         self.absent: dict[int, int] = {}
         self.cut_off: dict[int, int] = {}
         self.leaders: Sequence[int] | None = None
-        self._peers = [*range(1, cluster.size + 1)]  # those that clients choose
+        self._peers = [*range(1, cluster.size + 1)]  # The candidates for coordinator.
         self._last_peers = [*self._peers]
         self._left = operations if offered.has_clients else 0
-        self._closing = min(max(cluster.size, 4), 6, self._left // 2)  # kept for `close`
+        # Operations reserved for `close`.
+        self._closing = min(max(cluster.size, 4), 6, self._left // 2)
         self._workload = workload = offered.workload
         self._draws = Draws(workload, dice.randbelow(1 << 30)) if workload else None
         writes = [kind for kind in dice.choose(_MIXES) if offered.handles(kind.kind)]
         self._writes = writes or [Create]
-        # If a key can be written only once, as in Paxos, its first moments are all that counts.
+        # If a key can be written only once, as in Paxos, only its first few operations matter.
         is_once = offered.handles("create") and not offered.handles("update")
         self._per_key = dice.choose((2, 3, 3, 4) if is_once else (3, 6, 1000, 1000))
         self._reads = dice.choose((0, 20, 40) if is_once else (20, 50, 50, 75))  # percent
         self._burst = self._per_key if is_once else dice.choose((1, 2, 3, 4))
-        self._apart = dice.ticks(0, 2, 4, 6)  # most ticks between two operations of a burst
-        self._every = 0  # mean ticks between two bursts; 0: there are none
+        self._apart = dice.ticks(0, 2, 4, 6)  # The maximum gap within a burst, in ticks.
+        self._every = 0  # The mean number of ticks between bursts, or 0 for no bursts.
         self._checks = self._eager = 0
         self._retry, self._is_hasty = dice.ticks(10, 14), dice.chance(50)
         # Some bugs need several writes of one kind in a row, such as changes of the group.
-        self._loyalty = dice.choose((0, 70, 70, 70, 70))  # percent of the writes
-        self._favourite: str | None = None  # the kind of the first one
+        # This percentage of the writes repeats `_favourite`.
+        self._loyalty = dice.choose((0, 70, 70, 70, 70))
+        self._favourite: str | None = None  # The kind of the first write.
         self._prefix = "" if writes_numbers(scenario) else "v"
         self._keys: list[str] = []
         self._count = 0
-        self._planned: dict[int, list[tuple[int, bool]]] = defaultdict(list)  # see `plan`
+        # Maps a tick to the (peer, must write) pairs that `plan` has scheduled for it.
+        self._planned: dict[int, list[tuple[int, bool]]] = defaultdict(list)
         self._errand: _Errand | None = None
         self.served: list[int] = []
         self.asked: list[int] = []
@@ -109,13 +131,13 @@ class Clients:
         self._regroups = 0
         self._regrouping: Sequence[str] = ()
         self._is_once = is_once
-        self._transaction = -1  # the last one that has started
-        self._writing: set[int] = set()  # the transactions that are writes
-        self._confirmed: dict[str, None] = {}  # keys, in the order of their last confirmed writes
-        self._missing: set[str] = set()  # keys that the peers have said they lack
+        self._transaction = -1  # The latest transaction that has started.
+        self._writing: set[int] = set()  # The transactions that are writes.
+        self._confirmed: dict[str, None] = {}  # Keys, ordered by their last confirmed write.
+        self._missing: set[str] = set()  # Keys that the peers reported as absent.
 
     def follow(self, tactic: Tactic, triggers: Triggers, until: int) -> None:
-        """Behave as `tactic` says, in the ticks before `until`."""
+        """Apply the client settings of `tactic`, and spread its load over the ticks to `until`."""
         self._checks, self._eager = tactic.checks, tactic.eager
         self._audits, self._regroups = tactic.audits, tactic.regroups
         self.servers = [self._last_peers[place] for place in triggers.servers]
@@ -126,11 +148,11 @@ class Clients:
             self._every = max(1, (until - self._cluster.tick) * self._burst // wanted)
 
     def avoid(self, peer: int | None) -> None:
-        """Ask only the others, if there are any."""
+        """Stop choosing `peer` as a random coordinator, unless it is the only peer."""
         self._peers = [other for other in self._peers if other != peer] or self._peers
 
     def give_up_on(self, peer: int) -> None:
-        """Leave a peer that is down for good out of the last operations."""
+        """Exclude `peer` from the final operations, because it will not restart."""
         self._last_peers = [other for other in self._last_peers if other != peer]
 
     def can_ask(self, peer: int) -> bool:
@@ -139,11 +161,15 @@ class Clients:
         return self.absent.get(peer, 0) <= cluster.tick and cluster.state_of(peer) == "member"
 
     def plan(self, tick: int, peer: int, writes: bool = False) -> None:
-        """Have a client ask `peer` in `tick`: for a write, or for anything."""
+        """Schedule an operation through `peer` for `tick`. If `writes` is true, it is a write."""
         self._planned[tick].append((peer, writes))
 
     def greet(self, peer: int, has_restarted: bool = False) -> None:
-        """Perhaps ask a peer before it settles: it is restarting, or has become prominent."""
+        """Possibly send an operation to a peer that has just restarted or is becoming leader.
+
+        The aim is to reach the peer before it is fully ready. For a new leader, the next attempt of
+        the current errand may be used instead of a new operation.
+        """
         now = self._cluster.tick
         if self._eager and self._dice.chance(self._eager):
             self.plan(now + has_restarted, peer, writes=self._dice.chance(50))
@@ -151,23 +177,30 @@ class Clients:
             errand.due, errand.new_leader = now, peer
 
     def welcome(self, peer: int) -> None:
-        """Perhaps ask a peer that was out of reach a few times, while it catches up."""
+        """Schedule two operations through a peer that is catching up after being unreachable.
+
+        This does nothing if the tactic's `eager` is 0.
+        """
         for _ in range(2 if self._eager else 0):
             self.plan(self._cluster.tick + 1 + self._dice.randbelow(self._dice.ticks(12)), peer)
 
     def send_errand(self, peers: Sequence[int], writes: int, reads_first: bool) -> None:
-        """Replace the client that insists on answers; see `Sides`."""
+        """Start an errand: a client that retries through `peers` until `writes` are confirmed.
+
+        With `reads_first`, the client first retries a read until it is answered. Any earlier errand
+        is cancelled.
+        """
         reads_first = reads_first and bool(self._keys)
         errand = _Errand(peers, writes, reads_first, self._cluster.tick, self._transaction)
         self._errand = errand if writes or reads_first else None
 
     @property
     def is_insisting(self) -> bool:
-        """Whether that client still wants something."""
+        """Whether a retrying client (an errand) is unfinished and has operations left to use."""
         return self._errand is not None and self._left > self._closing
 
     def ask(self) -> None:
-        """Inject the operations of the next tick."""
+        """Inject the operations that are due in the next tick."""
         dice, now = self._dice, self._cluster.tick
         if self._every and not dice.randbelow(self._every):
             tick = now
@@ -187,7 +220,7 @@ class Clients:
         leaders = peers if self.leaders is None else [one for one in peers if one in self.leaders]
         now = self._cluster.tick
         if not (leaders or errand.new_leader) and now < errand.due + 2 * self._retry:
-            return  # operations are scarce
+            return  # Operations are limited, so wait a while for a leader.
         replicas = [one for one in peers if one not in self.servers]
         leaders = [one for one in leaders if one in replicas] or replicas
         peer = self._dice.choose(leaders if leaders and self._dice.chance(75) else peers)
@@ -203,7 +236,7 @@ class Clients:
                 self.plan(now + later, peer, writes=True)
 
     def observe(self, events: Sequence[AnyEvent]) -> None:
-        """React to the answers of the tick that has just ended."""
+        """Process the events of the last tick: update the errand, and inject follow-up reads."""
         self.asked = []
         for event in events:
             if type(event) is OperationStarted:
@@ -246,20 +279,20 @@ class Clients:
         return [*islice(doubtful_reads(nodes, keys, replicas), most * self._audits)]
 
     def _deposed(self) -> list[int]:
-        """Return the peers that are cut off, first those that may still answer on their own."""
+        """Return the peers that are cut off, leaders first, since they may still answer reads."""
         return sorted(self._cut_off(), key=lambda peer: peer not in (self.leaders or ()))
 
     def _cut_off(self) -> list[int]:
         return [peer for peer, until in self.cut_off.items() if until > self._cluster.tick]
 
     def _check(self, key: str, peers: Sequence[int]) -> None:
-        """Read what a client has just been told: a stale answer is wrong only after that."""
+        """Read `key` through each of `peers`, to detect a value older than a confirmed result."""
         for peer in filter(self.can_ask, peers):
             if self._left > self._closing:
                 self._inject(self._read(key, peer))
 
     def ask_at(self, peer: int, writes: bool = False) -> None:
-        """Inject the next operation; with `writes` it is no read, if there are others."""
+        """Inject a random operation through `peer`. If `writes` is true, try to make it a write."""
         dice, now = self._dice, self._cluster.tick
         if is_first := self._count % self._per_key == 0:
             self._keys.append(f"k{dice.randbelow(1000)}")
@@ -267,7 +300,7 @@ class Clients:
         key = self._keys[-1]
         if self._draws and writes:
             self._inject(self._draw_write(self._draws, key, peer))
-        elif self._draws:  # the draws of a workload include reads
+        elif self._draws:  # A workload draws reads too, so we add only a few.
             reads = not is_first and dice.chance(2 * (self._reads - 50))
             self._inject((reads and self._read(key, peer)) or self._draws.draw(now, peer, key))
         elif not (is_first or writes) and dice.chance(self._reads):
@@ -292,7 +325,11 @@ class Clients:
         return drawn
 
     def _draw_change(self, draws: Draws, key: str, peer: int) -> Request | None:
-        """Return a change of the group; two quorums arise if each side does without the other."""
+        """Draw a request that may change the group's membership, or return None if that fails.
+
+        The request usually names a peer on the other side of the current fault. If each side
+        removes the other, two quorums can form.
+        """
         apart, group = {*self._cut_off()}, {*self._last_peers}
         beyond = group - apart if peer in apart else apart
         named = beyond if beyond and self._dice.chance(75) else group
@@ -303,20 +340,25 @@ class Clients:
         return None
 
     def _sample(self, count: int) -> list[Request]:
-        """Return so many operations of the workload, on the last key; none without a workload."""
+        """Draw `count` workload requests for the newest key. Without a workload, return []."""
         draws, key, peers = self._draws, self._keys[-1] if self._keys else "k0", self._last_peers
         return [draws.draw(0, self._dice.choose(peers), key) for _ in range(count)] if draws else []
 
     def kinds_that_name_peers(self) -> list[str]:
-        """Return the kinds of writes whose arguments always do that, if there are other writes."""
+        """Return the kinds of workload writes that seem to take peer numbers as arguments.
+
+        Such writes may change the group's membership. The result is based on a random sample, and
+        is empty if all kinds of writes look like this.
+        """
         writes, group = [one for one in self._sample(100) if one.writes], {*self._last_peers}
         others = {one.kind for one in writes if not set() < _numbers_in(one) <= group}
         return sorted({one.kind for one in writes} - others) if others else []
 
     def probes(self) -> list[ClientOperation]:
-        """Return an operation of each kind, on one key, for a workload that has no read.
+        """Return one operation of each kind, to check progress in a workload that has no read.
 
-        Writers at the same time may abort each other, so only one that is alone is owed an answer.
+        Run them one at a time, because concurrent writes may legitimately abort each other. The
+        list is empty if the peers support reads, or if too few operations are left.
         """
         if self._read("k0", 1) or not self._last_peers:
             return []
@@ -324,10 +366,11 @@ class Clients:
         return probes if len(probes) <= self._left else []
 
     def last_writes(self, most: int) -> list[ClientOperation]:
-        """Return a write to one key through each running peer, to be tried one after the other.
+        """Return one write through each running peer, all to the same key, to check progress.
 
-        A new key shows peers that refuse everything, and a used one shows a lock that was never
-        released.  The list is empty unless every peer can be asked, since perhaps only one answers.
+        The key is either new, which exposes peers that refuse everything, or already used, which
+        exposes a lock that was never released. Perhaps only one peer answers, so all must be tried.
+        The list is therefore empty if there are more than `most` peers, or too few operations left.
         """
         dice, peers = self._dice, [*filter(self.can_ask, self._last_peers)]
         if not 0 < len(peers) <= min(most, self._left):
@@ -346,15 +389,17 @@ class Clients:
         return writes
 
     def probe(self, operation: ClientOperation) -> None:
-        """Inject one of the `probes` or of the `last_writes`."""
+        """Inject an operation from `probes` or `last_writes` now, if its coordinator is running."""
         if operation.via and self.can_ask(operation.via):
             self._inject(operation.replace(tick=self._cluster.tick))
 
     def close(self, is_due: bool = True) -> None:
-        """Inject the last operations: several peers read the keys, or else write.
+        """Inject the final reads through several peers, or other operations if there is no read.
 
-        is_due: the run has been calm so long that the peers owe an answer.  Then all these peers
-        read the same key, since progress is violated only if none of them gets one.
+        Args:
+            is_due: Whether the run has been fault-free for so long that the peers must answer. All
+                peers then read the same key, because progress is violated only if no read of it is
+                answered.
         """
         peers = self._dice.sample(self._last_peers, self._closing)
         doubts = self._doubts([*self._confirmed], peers, _AUDITS)

@@ -1,8 +1,9 @@
-"""Composes a tactic of two to four phases, each drawn part by part.
+"""Compose a random swarm tactic from two to four phases; `parts` defines these terms.
 
-The weights follow what replication rests on: any two quorums share a peer, and that peer remembers.
-So each phase changes the quorum, either when the last one has done its work or at any step of that,
-while the shared peers reboot or old messages return.
+Replication relies on two facts: any two quorums share a peer, and that peer remembers what it
+stored. The weights here are chosen to test both. Each phase forces a different quorum, either after
+the previous quorum has done its work or in the middle of it. Meanwhile the shared peers may reboot,
+and old messages may arrive again.
 """
 
 from collections.abc import Mapping
@@ -24,38 +25,40 @@ from ringscope.hunting.values import Dice
 
 T = TypeVar("T")
 
-#: The ways in which a target is put out of reach other than `isolate`, with their weights.
+#: The faults other than `isolate` that make a target unreachable, with their weights.
 _WAYS: Mapping[FaultName, int] = {
     "lag": 5, "bridge": 4, "stall": 3, "crash": 3, "hush": 2, "shun": 2, "mute": 1, "deafen": 1,
     "cut": 1, "pause": 1,
 }  # fmt: skip
 _WAYS_WITH_SERVERS: Mapping[FaultName, int] = {**_WAYS, "hush": 8, "strand": 6, "shun": 4}
-#: A tactic has at most one of these, since each masks more bugs than it shows.
+#: Optional features and their weights. A tactic gets at most one, because each hides more bugs than
+#: it reveals.
 _TWISTS: Mapping[str, int] = {"none": 11, "jam": 2, "heal": 2, "wait": 2, "snag": 1, "gap": 1}
 _SERVED, _SETTLED, _STEP = Trigger("served"), Trigger("settled"), Trigger("step")
 _WINS = Trigger("wins")
-#: About so many steps replace a leader and confirm a write.
+#: The approximate number of `step` triggers that it takes to replace a leader and confirm a write.
 _STEPS = 9
 
 
 def composed(dice: Dice, triggers: Triggers, *, always_reboots: bool = False) -> Tactic:
-    """Return a tactic of two to four phases.
+    """Return a random tactic of two to four phases, each of which injects one fault.
 
     Args:
-        always_reboots: Each phase also reboots the peers that two quorums share.
+        always_reboots: Whether each phase also reboots the peers that two quorums share.
     """
     return _Composer(dice, triggers, always_reboots).tactic()
 
 
 class _Composer:
-    """Draws the parts of one tactic from a few that it has chosen first.
+    """Builds one random tactic.
 
-    If each phase drew among all parts, nearly every tactic would have one that spoils the others.
+    The constructor chooses a few features, and all phases then draw from only those. If each phase
+    could use any feature, nearly every tactic would contain one that cancels the effect of others.
     """
 
     def __init__(self, dice: Dice, triggers: Triggers, always_reboots: bool) -> None:
         self._dice, self._triggers = dice, triggers
-        # Peers that talk without clients may have a leader that the survey has overlooked.
+        # Peers that send messages while idle may have a leader that the survey did not detect.
         self._is_led = triggers.is_led or (bool(triggers.idle) and dice.chance(50))
         self._spares_servers = bool(triggers.servers) and dice.chance(80)
         self._way = self._weighted(_WAYS_WITH_SERVERS if triggers.servers else _WAYS)
@@ -78,7 +81,7 @@ class _Composer:
         return self._dice.choose([one for one, weight in weights.items() for _ in range(weight)])
 
     def tactic(self) -> Tactic:
-        """Return the tactic."""
+        """Draw the phases, the background faults and the client settings of the tactic."""
         dice, phases = self._dice, [self._phase(None)]
         for _ in range(dice.choose((1, 2, 3, 3))):
             phases.append(self._phase(phases[-1]))
@@ -105,14 +108,14 @@ class _Composer:
         dice, kinds = self._dice, self._triggers.kinds
         fault = self._way if dice.chance(self._other_way) else "isolate"
         if before and before.fault != "heal" and dice.chance(self._heals):
-            fault = "heal"  # the next fault meets a peer that catches up, or is taken back in
+            fault = "heal"  # The next fault then hits while a peer is catching up or rejoining.
         elif before and dice.chance(self._reboots // 8):
             fault = "reboot"
         target, end = self._target(fault), End(dice.ticks(200), "next")
         jam = dice.choose(kinds) if kinds and self._twist == "jam" and dice.chance(50) else ""
         start, sides = self._start(), self._sides(target)
         if target.peer == "leader" and dice.chance(self._winners):
-            # It will lead, and nobody will hear of what it does.
+            # Cut off the peer as it wins an election, so that no other peer sees what it does.
             start = start._replace(triggers=[_WINS, _SETTLED, _SERVED])
             target = target._replace(peer="subject")
         return Phase(start, target, fault, end, sides, jam)
@@ -130,7 +133,8 @@ class _Composer:
         target = Target("leader" if dice.chance(leaders) else "follower")
         if fault == "reboot":
             return target._replace(company=dice.choose(("alone", "alone", "majority", "all")))
-        # The other half could do nothing, with a leader or without, unless a server helps it.
+        # An even split is mainly useful around a leader or with servers. Otherwise neither half
+        # could make progress.
         is_even = dice.chance(20 if self._spares_servers else 60 * (target.peer == "leader"))
         target = target._replace(company="half" if is_even else "minority")
         if dice.chance(self._reboots):

@@ -1,4 +1,4 @@
-"""Keeps the faults of a schedule within the assumptions of its peers."""
+"""Keep the faults of a schedule within the assumptions that the peers declare."""
 
 from collections.abc import Iterable, Iterator
 
@@ -31,19 +31,20 @@ from ringscope.hunting.values import RandBelow
 from ringscope.nodes.assumptions import Assumptions
 from ringscope.scenario import Scenario
 
-#: In place of a fault that is ruled out, up to so many links are clogged for up to so many ticks.
+#: A forbidden network fault is replaced by at most `_CLOGS` clogs of at most `_CLOG_TICKS` ticks.
 _CLOGS, _CLOG_TICKS = 4, 20
 
 
 class Confinement:
-    """Admits the faults of one run of `scenario`, in order of time.
+    """Filters the faults of one run, and weakens or rejects any that the assumptions forbid.
 
-    No random number is drawn for peers that declare nothing.
+    Faults must be passed in order of time. Without assumptions and limits, all faults are accepted
+    and no random numbers are drawn.
 
     Args:
-        limits_lost_state: Crash no more different peers than may lose their state; see
-            `lost_state`.  It is meant for peers without a disk.
-        max_crashed: Crash no more than this number of different peers; None for no such limit.
+        limits_lost_state: Whether to crash at most `max_lost_peers` different peers. This is meant
+            for peers without a disk.
+        max_crashed: The maximum number of different peers to crash, or None for no limit.
     """
 
     def __init__(
@@ -61,11 +62,14 @@ class Confinement:
         self._peers, self._ticks = scenario.peers, scenario.ticks
         self._group = set(range(1, scenario.peers + 1))
         self._crashed: set[int] = set()
-        self._lasting: list[tuple[Fault, int | None]] = []  # each with its end
+        self._lasting: list[tuple[Fault, int | None]] = []  # Each fault with its end tick.
         self._own = [one for one in scenario.timeline if isinstance(one, Fault)]
 
     def confine(self, actions: Iterable[Action]) -> list[Action]:
-        """Return a whole schedule within the assumptions; `actions` are in order of time."""
+        """Return `actions` with each forbidden fault weakened, replaced or removed.
+
+        `actions` must be sorted by tick.
+        """
         if self._is_free:
             return [*actions]
         planned = sorted(self.with_substitutes(actions), key=lambda one: one.tick)
@@ -73,10 +77,11 @@ class Confinement:
         return [one for one in admitted if one]
 
     def with_substitutes(self, actions: Iterable[Action]) -> Iterator[Action]:
-        """Yield `actions`, with clogged links in place of faults of the network that are ruled out.
+        """Yield `actions`, replacing each network fault that cannot be weakened by random clogs.
 
-        A clog loses nothing and keeps the order of its link, but still lets messages on different
-        links overtake each other.  Without it, reliable channels would get hardly any fault.
+        A clog holds messages back without losing or reordering them, but messages on different
+        links can still overtake each other. Without clogs, a node that assumes reliable channels
+        would get hardly any faults.
         """
         for action in actions:
             if self._is_free or not isinstance(action, NetworkFault) or self._weaken(action):
@@ -91,7 +96,10 @@ class Confinement:
                     yield Clog(tick, LinkSet((source,), (target,)), until)
 
     def admit(self, fault: Fault) -> Fault | None:
-        """Return `fault`, or a weaker one that the assumptions allow now; None: there is none."""
+        """Return `fault` or a weaker version that the assumptions allow, or None if there is none.
+
+        The returned fault is recorded, and counts towards the limits for later faults.
+        """
         if self._is_free:
             return fault
         if not self._assumed.power_cuts and cuts_power(fault):
@@ -118,7 +126,7 @@ class Confinement:
         return not is_too_many and peer not in self._assumed.reliable
 
     def _weaken(self, fault: LastingFault) -> LastingFault | None:
-        """Return the fault that is closest to `fault` and, on its own, within the assumptions."""
+        """Return the closest fault that the assumptions allow, ignoring other faults, or None."""
         assumed = self._assumed
         if isinstance(fault, Cut) and not assumed.loss:
             fault = Clog(fault.tick, fault.links, fault.until)
@@ -142,7 +150,7 @@ class Confinement:
             case Restart():
                 may_be_down = assumed.crashes is None and self.may_ever_crash(fault.peer)
                 return assumed.restarts and (may_be_down or fault.peer in self._crashed)
-            case Crash() | Churn():  # nobody knows beforehand which peers they choose
+            case Crash() | Churn():  # These choose their peers at run time.
                 is_unbounded = assumed.crashes is None and not assumed.reliable
                 return is_unbounded and (assumed.restarts or isinstance(fault, Crash))
             case Leave() if fault.peer in assumed.reliable:
@@ -175,7 +183,7 @@ class Confinement:
 
 
 def _shortened(fault: LastingFault, most: int, ticks: int) -> LastingFault:
-    """Return a fault like `fault` that holds nothing up for more than `most` ticks."""
+    """Return a copy of `fault` that delays nothing by more than `most` ticks."""
     if isinstance(fault, Slow):
         return fault.replace(every=most + 1)
     for name in ("ticks", "by", "after"):
@@ -185,7 +193,7 @@ def _shortened(fault: LastingFault, most: int, ticks: int) -> LastingFault:
 
 
 def ruled_out_by(fault: Fault, assumed: Assumptions) -> str:
-    """Return the assumption that allows no fault of this kind, however weak; empty: none does."""
+    """Return the name of an assumption that forbids even the weakest form of `fault`, or ""."""
     if isinstance(fault, Fail | Crash | Churn | Restart | StepCrash) and assumed.crashes == 0:
         return "crashes"
     if isinstance(fault, StepCrash) and not assumed.partial_steps:

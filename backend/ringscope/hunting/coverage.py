@@ -1,8 +1,8 @@
-"""What a search has reached, so that "nothing found" can be weighed.
+"""Measure what a search has exercised, so that users can judge a search that found nothing.
 
-An *abstract state* is what a tick looks like from afar: how many running peers have which roles,
-and which kinds of messages they send.  A *role* is a public attribute of a user's node that holds a
-word, a member of an enum or a truth value.
+A *role* is a public attribute of a user's node that holds a word, an enum member or a bool, such as
+`role = leader`. An *abstract state* is a coarse summary of one tick: how many running peers have
+which roles, and which kinds of messages they send.
 """
 
 import ast
@@ -28,28 +28,31 @@ from ringscope.randomness import stream_key
 from ringscope.scenario import Scenario
 from ringscope.simulation.cluster import Cluster
 
-#: Of one peer, each as in `role = leader`.
+#: The roles of one peer, each a string such as `role = leader`.
 Roles: TypeAlias = tuple[str, ...]
 
 _WORD = re.compile(r"[^\W\d][^\d\s]{0,23}( [^\d\s]+)?")
 _ROLES = str, bool, Enum
 _UNKNOWN = None, -1, ()
-#: A report names at most this many of one sort.
+#: The maximum number of names in each list of a report.
 _NAMED = 12
 #: A short report shows at most this many gaps in the code.
 SHORT_REPORT_GAPS = 6
 
 
 class Reached:
-    """What some runs have reached; states: each with the number of the first run that had it.
+    """Accumulates the coverage of many runs. `coverage_of` turns it into a report.
 
-    branches: of a user's code, by their numbers; see `nodes.branches`.
-    unjudged: how many had a history that was too hard to check for consistency.
-    excused: how many violated properties only with an excuse; excuses: how many had each, by name.
-    unchecked: by property, how many did not put it to the test.
-    failing_sizes: see that function of `survey`.
-    at_stake: the numbers of the invariants that were; see `nodes.stakes`.
-    checks: how many have checked each property.
+    Attributes:
+        branches: The ids of the branches taken in a user's code; see `nodes.branches`.
+        failing_sizes: The group sizes that were skipped because they fail even without faults.
+        states: Maps the hash of each abstract state to the first schedule that reached it.
+        unjudged: The number of runs whose history was too complex for the consistency checker.
+        excused: The number of runs that had violations, but all with an exemption.
+        excuses: For each exemption, the number of those runs that used it.
+        unchecked: For each property, the number of runs that did not check it.
+        at_stake: The indexes of the invariants that were exercised, because their inputs changed.
+        checks: The number of runs that checked each property.
     """
 
     def __init__(self) -> None:
@@ -67,20 +70,20 @@ class Reached:
 
     @property
     def notes(self) -> tuple[Callable[..., object], Callable[..., object], Callable[..., object]]:
-        """The last arguments of `first_violation`, which count its run here."""
+        """The `on_unjudged`, `on_excused` and `on_unchecked` callbacks for `first_violation`."""
         return self.add_unjudged, self.add_excused, self.unchecked.update
 
     def add_unjudged(self) -> None:
-        """Count a run whose history is too hard."""
+        """Count a run whose history was too complex for the consistency checker."""
         self.unjudged += 1
 
     def add_excused(self, violations: Sequence[Violation]) -> None:
-        """Count a run whose `violations` all have an excuse."""
+        """Count a run whose `violations` all have an exemption."""
         self.excused += 1
         self.excuses.update({one.excuse_name: 1 for one in violations})
 
     def add(self, later: "Reached") -> None:
-        """Add what later runs have reached."""
+        """Merge the coverage of `later` runs into this object."""
         self.handlers |= later.handlers
         self.messages |= later.messages
         self.roles |= later.roles
@@ -97,7 +100,7 @@ class Reached:
 
 
 class _RoleTypes(dict[type, bool]):
-    """Whether a value of a type can be a role; a lookup is much faster than `isinstance`."""
+    """Caches whether each type is a string, bool or enum. A lookup is faster than `isinstance`."""
 
     def __missing__(self, kind: type) -> bool:
         found = self[kind] = issubclass(kind, _ROLES)
@@ -105,18 +108,22 @@ class _RoleTypes(dict[type, bool]):
 
 
 class CoverageWatcher:
-    """Looks at a cluster after each tick in which a peer of it takes a turn.
+    """Records the roles, message kinds, handlers and branches that occur in one run.
 
-    roles: by running peer, after the last such tick.
+    It samples the cluster after each tick in which a peer takes a turn. Call `report` after the
+    run.
+
+    Attributes:
+        roles: The roles of each running peer at the latest sample, such as `role = leader`.
     """
 
     def __init__(self, cluster: Cluster, reached: Reached) -> None:
         self.roles: dict[int, Roles] = {}
         self._reached, self._host = reached, cluster.hosting
-        # By the roles of all peers, the kinds of messages that were sent together in a tick.
+        # For each combination of roles, the sets of message kinds that were sent in a single tick.
         self._current_kinds: set[frozenset[str]] = set()
         self._kinds: dict[tuple[Roles, ...], set[frozenset[str]]] = {(): self._current_kinds}
-        # By peer: its node, its clock, and the attributes that may be roles.
+        # For each peer: its node, the clock at its last turn, and the attributes that may be roles.
         self._known: dict[int, tuple[object, int, Sequence[tuple[str, Any]]]] = {}
         self._role_types = _RoleTypes()
         cluster.network.tap = self._look
@@ -130,7 +137,7 @@ class CoverageWatcher:
         has_changed = len(nodes) != len(self.roles)
         for node in nodes:
             last, now, before = known.get(node.id, _UNKNOWN)
-            if node is not last or node.now != now:  # it has had a turn
+            if node is not last or node.now != now:  # The node has had a turn.
                 items, types = node.__dict__.items(), map(type, node.__dict__.values())
                 candidates = [*compress(items, map(can_be_role, types))]
                 known[node.id] = node, node.now, candidates
@@ -146,7 +153,7 @@ class CoverageWatcher:
             self._current_kinds = self._kinds.setdefault(tuple(sorted(roles.values())), set())
 
     def report(self, number: int) -> None:
-        """Record what the run has reached, which has this number."""
+        """Add the coverage of the finished run to `Reached`. `number` identifies its schedule."""
         reached = self._reached
         reached.handlers.update(self._host.called_handlers())
         reached.branches.update(*self._host.taken_branches().values())
@@ -160,7 +167,7 @@ class CoverageWatcher:
 
 @lru_cache(maxsize=4096, typed=True)
 def _role(name: str, value: str | bool | Enum) -> Roles:
-    """Return the role that an attribute with this value is, if it is one."""
+    """Return `("name = value",)` if the attribute is public and its value is a word, else ()."""
     word = value.name if isinstance(value, Enum) else str(value)
     return (f"{name} = {word}",) if name[0].islower() and _WORD.fullmatch(word) else ()
 
@@ -171,31 +178,37 @@ def _digest(roles: tuple[Roles, ...], kinds: frozenset[str]) -> int:
 
 
 class Covered(msgspec.Struct, frozen=True):
-    """The names of one sort that a search has `reached`, and those that it `never` has."""
+    """A set of names, such as handlers, split by whether the search has reached them."""
 
     reached: Sequence[str] = ()
     never: Sequence[str] = ()
 
     @classmethod
     def of(cls, reached: set[str], possible: Iterable[str]) -> "Covered":
-        """Return both, in order."""
+        """Return the sorted `reached` names, and the sorted `possible` names that are missing."""
         return cls(sorted(reached), sorted({*possible} - reached))
 
 
 class Coverage(msgspec.Struct, frozen=True):
-    """What the `schedules` of a search have reached.
+    """A report on which code, states and properties a search has exercised.
 
-    handlers, roles: of a user's node; messages: the kinds that were sent, without membership's.
-    states: number of abstract states; recent_states: those that only the last quarter reached.
-    lines: what was reached, in sentences.
-    unjudged: number of schedules whose history was too hard to check for consistency.
-    excused: number of schedules that violated a property, but only with an excuse.
-    excuses: by name of the excuse, how many of these had it.
-    unchecked: the properties that no schedule has put to the test.
-    code: the lines and conditions of a node in Python, which `lines` leaves out.
-    unchanged: the sentences of the invariants that were at stake in no schedule.
-    checks: how often each property was checked, which `lines` leaves out.
-    lacking: the properties that were never checked, and without which the search has not passed.
+    Attributes:
+        schedules: The number of schedules that were run.
+        handlers: The handlers of a user's node.
+        roles: The roles of a user's node, such as `role = leader`.
+        messages: The kinds of messages, except those of the built-in membership protocol.
+        states: The number of abstract states, which combine the peers' roles with the kinds of
+            messages sent in a tick.
+        recent_states: The number of states first reached in the last quarter of the schedules.
+        lines: A summary in sentences, which leaves out `code` and `checks`.
+        unjudged: The number of schedules that were too complex for the consistency checker.
+        excused: The number of schedules that had violations, but all with an exemption.
+        excuses: For each exemption, the number of those schedules that used it.
+        unchecked: The properties that no schedule has checked.
+        code: The line and condition coverage of a node in Python.
+        unchanged: The texts of the invariants whose inputs never changed in any schedule.
+        checks: How often each property was checked.
+        lacking: The unchecked properties that keep the search from passing.
     """
 
     schedules: int = 0
@@ -216,12 +229,12 @@ class Coverage(msgspec.Struct, frozen=True):
 
     @property
     def checks_text(self) -> str:
-        """A line for each property, on how often it was checked."""
+        """One line for each property, which says how often it was checked."""
         return "\n".join(check.text for check in self.checks)
 
     @property
     def lacking_text(self) -> str:
-        """Why the search has not passed, even without a finding; empty if nothing is `lacking`."""
+        """A sentence naming the unchecked properties that keep the search from passing, or ""."""
         if not self.lacking:
             return ""
         were = verb(len(self.lacking), "was", "were")
@@ -229,9 +242,9 @@ class Coverage(msgspec.Struct, frozen=True):
 
     @property
     def caveat(self) -> str:
-        """Lines about the schedules that were not judged, or excused; empty if there are none.
+        """Warnings about exempted violations and about anything that was not checked, or "".
 
-        Ringscope prints `checks_text` instead, but programs written for release 0.11 can read it.
+        Ringscope prints `checks_text` instead. This remains for programs written for release 0.11.
         """
         return "\n".join(self._caveats())
 
@@ -259,7 +272,10 @@ class Coverage(msgspec.Struct, frozen=True):
         return self.describe(SHORT_REPORT_GAPS)
 
     def describe(self, gaps: int | None = None) -> str:
-        """Return all of it as text, with at most this number of `gaps` in the code; None: all."""
+        """Return the whole report as text.
+
+        `gaps` limits how many uncovered lines and conditions are listed. None lists them all.
+        """
         lines = (*self.lines, *self.code.describe(gaps), self.checks_text, self.lacking_text)
         return "\n".join(filter(None, lines))
 
@@ -267,10 +283,11 @@ class Coverage(msgspec.Struct, frozen=True):
 def coverage_of(
     scenario: Scenario, reached: Reached, numbers: range, promise: Collection[str] = ()
 ) -> Coverage:
-    """Return what the schedules with these numbers, which vary `scenario`, have reached.
+    """Build the coverage report of a search in `scenario` from the data in `reached`.
 
     Args:
-        promise: The properties that the search was asked to check in any case.
+        numbers: The numbers of the schedules that were run.
+        promise: Properties that the user asked for, which must be checked for the search to pass.
     """
     profile = profile_of(scenario)
     attributes = {role.partition(" = ")[0] for role in reached.roles}
@@ -328,7 +345,7 @@ def _lines(coverage: Coverage, recent: int) -> Iterator[str]:
 
 @lru_cache(maxsize=8)
 def _assigned_roles(source: str) -> Sequence[str]:
-    """Return the roles that `source` assigns in so many words, as in `self.role = "leader"`."""
+    """Return the roles that `source` assigns as literals, as in `self.role = "leader"`."""
     assignments = (one for one in ast.walk(ast.parse(source)) if isinstance(one, ast.Assign))
     return [
         role for one in assignments for target in one.targets for role in _roles(target, one.value)
@@ -350,5 +367,5 @@ def _roles(target: ast.expr, value: ast.expr) -> Iterator[str]:
             pass
 
 
-#: Its name in release 0.9.
+#: An alias for programs that were written for release 0.9.
 Lookout = CoverageWatcher

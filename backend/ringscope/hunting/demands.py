@@ -1,6 +1,7 @@
-"""Tells a broken demand of the course's assignment from a wrong answer that its design allows.
+"""Decide whether a finding in a student's C++ breaks a requirement of the assignment.
 
-That design has quorums but no versions; `excuses.course` has what follows from that.
+The assignment's design has quorums but no versions, so it permits some wrong answers.
+`excuses.course` tracks the situations in which they can occur.
 """
 
 from collections.abc import Iterator, Sequence
@@ -42,9 +43,13 @@ _ALLOWED = (
 def judge_finding(
     scenario: Scenario, seed: int, name: str, tick: int, excuse: str = ""
 ) -> Iterator[str]:
-    """Yield what the student's functions did when property `name` was violated, and the verdict.
+    """Yield sentences that say whether a violation breaks a requirement of the assignment.
 
-    excuse: why the assignment does not demand the property here, if so.
+    For a wrong answer, the first sentences describe what the student's functions did.
+
+    Args:
+        name: The property that was violated at `tick`.
+        excuse: The sentence of the exemption that applies to the violation, if any.
     """
     calls, limits = (
         HandlerTracker(range(scenario.first_client_tick, tick + 1)),
@@ -80,14 +85,14 @@ def judge_finding(
 
 
 def _is_mixed_up(scenario: Scenario, calls: Sequence[HandlerCall]) -> bool:
-    """Return whether a read gave a value that nobody had written to its key."""
+    """Return whether an operation succeeded with a value that no client wrote to its key."""
     written = {(a.key, a.value) for a in scenario.timeline if isinstance(a, ClientOperation)}
     ends = (one for call in calls for one in call.events if isinstance(one, OperationEnded))
     return any(one.outcome == "success" and (one.key, one.value) not in written for one in ends)
 
 
 def _stale_copy(calls: Sequence[HandlerCall]) -> str:
-    """Return which functions spread the last copy that a write had made obsolete, if any."""
+    """Describe the last time that stabilisation stored an outdated copy, or return ""."""
     stored = [(call, one) for call in calls for one in call.events if isinstance(one, CopyStored)]
     newest = {one.key: one.version for _, one in sorted(stored, key=lambda pair: pair[1].version)}
     for call, copy in reversed(stored):
@@ -102,7 +107,7 @@ def _stale_copy(calls: Sequence[HandlerCall]) -> str:
 
 
 def _answer(calls: Sequence[HandlerCall], tick: int) -> str:
-    """Return on which message the last answer of `tick` was given."""
+    """Describe the handler and message that produced the last answer in `tick`, or return ""."""
     for call in reversed(calls):
         if call.tick == tick and any(isinstance(one, OperationEnded) for one in call.events):
             text = f"Peer {call.peer} logged its result in {call.name}"

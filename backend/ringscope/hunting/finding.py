@@ -16,7 +16,7 @@ from ringscope.scenario.conf_syntax import with_value
 from ringscope.scenario.run_id import run_id
 from ringscope.why.remarks import Remarks
 
-#: Columns of a remark.
+#: The width at which the comments at the top of a finding are wrapped.
 _WIDTH = 98
 CUT_SHORT = "The shrinking was stopped, so some of these lines may not be needed."
 
@@ -24,16 +24,20 @@ CUT_SHORT = "The shrinking was stopped, so some of these lines may not be needed
 class Finding(msgspec.Struct, frozen=True):
     """A run that violates a guarantee, shrunk as far as possible.
 
-    broken: the violation; conf: the run as a scenario with its seed; run: its id.
-    key: the only key that its clients use, else empty.
-    schedule, faults: number of the schedule it came from, and its class of faults.
-    actions: the lines of its timeline.
-    needs: the names of the assumptions that would rule this run out, or that the search has
-    dropped; without those under which a brief search has found the same violation.
-    advice: sentences on what the peers may not be written for, and lines of code that say so; or
-    on why it is not shrunk.
-    summary: `conf` for one screen; its head begins with the cause, and has no steps.
-    is_repeatable: False if the violation was seen, but did not show when it was played again.
+    Attributes:
+        broken: The violation.
+        conf: The text of a scenario that reproduces the run, with an explanation in comments.
+        run: The run id.
+        key: The key that the clients use, or "" unless they use exactly one.
+        schedule: The number of the schedule that the run was shrunk from.
+        faults: The fault class of that schedule.
+        actions: The lines of the timeline.
+        needs: The names of the assumptions that would forbid this run, or that the search dropped.
+            An assumption is left out if a short search found the same violation under it.
+        advice: Notes on what the peers may not be designed for, with lines that declare it, or the
+            reason why the run is not fully shrunk.
+        summary: A shorter form of `conf`. It starts with the cause and omits the steps.
+        is_repeatable: False if the violation did not occur again when the run was repeated.
     """
 
     broken: Violation
@@ -58,10 +62,14 @@ def make_finding(
     needs: Sequence[Need] = (),
     caveat: str = "",
 ) -> Finding:
-    """Return the finding for `scenario`, run with `seed`.
+    """Build the finding for the run of `scenario` with `seed`, including its explanation.
 
-    needs: as `tried_needs` returns them.
-    caveat: why the run is not shrunk to the end; then nothing is played to explain the violation.
+    Args:
+        schedule: The number of the original schedule.
+        faults: The fault class of that schedule.
+        needs: The result of `tried_needs`.
+        caveat: Why the run is not fully shrunk. If given, it replaces the explanation, and no runs
+            are made.
     """
     profile = profile_of(scenario)
     advice = [caveat] if caveat else [*profile.advise(seed, broken)]

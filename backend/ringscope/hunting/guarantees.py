@@ -1,14 +1,18 @@
-"""The guarantees of the store, and which violations of properties break them.
+"""Decide which violations of properties count as broken guarantees.
 
-A write reported as failed has not happened.  If quorums overlap, no live member is taken for dead
-and the newest copy does not vanish with the last replica that has it, all operations are
-linearizable; in an outage of the whole group it does not vanish while it is on a disk.  An
-operation whose quorum can be reached gets an answer.  After the faults are over, member lists and
-copies recover in time.  A run may violate a property without breaking a guarantee; then the
-violation has an *excuse*.
+The built-in store guarantees the following:
 
-A user's node guarantees its properties within the fault model that it declares.  Its excuses only
-mark the limits of that model: see `lost_state` and `excuses.silences`.
+- A write that is reported as failed has no effect.
+- All operations are linearizable, provided that quorums overlap, no live member is taken for dead,
+  and the newest copy is not lost with its last replica. In an outage of the whole group, a copy on
+  a disk is not lost.
+- An operation gets an answer if its quorum is reachable.
+- After the faults end, member lists and copies recover in time.
+
+A violation outside these conditions has an *exemption* (`Violation.excuse`), and does not count.
+
+A user's node guarantees its properties within the fault model that it declares. Its exemptions only
+mark the limits of that model; see `lost_state` and `excuses.silences`.
 """
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
@@ -46,26 +50,29 @@ from ringscope.scenario import Scenario, ScenarioError
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.play import EventDispatcher, deferred_gc, play
 
-#: Properties of users' nodes that count in every search.
+#: The properties of users' nodes whose violations count even if they have an exemption.
 ALWAYS_COUNTED = tuple(one.name for one in NODE_PROPERTIES)
-#: Properties that are not checked while the nodes do nothing, not even change a variable.
+#: The properties that count as unchecked while the nodes are idle and change no variable.
 _OF_VARIABLES = ("code", "invariant", "eventually")
-#: Properties whose verdict names one key, and the most excused keys behind which a search looks.
+#: The properties whose verdict is about one key, and the maximum number of exempted keys that are
+#: skipped in search of a violation that counts.
 _OF_ONE_KEY, _MAX_EXCUSED_KEYS = ("consistency", "durability", "replicas"), 10
 
 
 def violation_kind(broken: Violation) -> tuple[str, str, bool]:
-    """Return what equal violations share: the property, and the claim or the line of code.
+    """Return a value that is equal for two violations if they seem to show the same bug.
 
-    A timeout is not the same as never answering any client.  Otherwise a finding would shrink to a
-    group that is too small to work at all.  Likewise, a relapse must not shrink to a slow start.
+    It consists of the property, the failed condition or the location of the exception, and a flag.
+    The flag keeps "no client was ever answered" apart from an ordinary timeout, or else a finding
+    would shrink to a group that is too small to work. Likewise, it keeps a condition that became
+    false again apart from one that was slow to become true.
     """
     is_special = broken.kind in ("never-answered", "relapse")
     return broken.property, broken.claim or broken.place, is_special
 
 
 def read_promise(promise: Names, scenario: Scenario) -> tuple[str, ...]:
-    """Return the names of these properties; raises `ScenarioError` if `scenario` lacks one."""
+    """Parse a list of property names. Raise `ScenarioError` if `scenario` lacks one of them."""
     names, known = read_names("promise", promise), [one.name for one in properties_of(scenario)]
     if unknown := [name for name in names if name not in known]:
         of = f" of {scenario.capabilities.name}" if scenario.node else ""
@@ -76,7 +83,7 @@ def read_promise(promise: Names, scenario: Scenario) -> tuple[str, ...]:
 
 
 def play_unwatched(cluster: Cluster, observers: EventDispatcher) -> None:
-    """Play a run without computing what only people look at."""
+    """Run `cluster` to the end, skipping the work that is only needed for display."""
     cluster.hosting.is_watched = False
     play(cluster, observers)
 
@@ -92,15 +99,17 @@ def first_violation(
     is_lean: bool = False,
     on_checked: Callable[[Iterable[RunCheck]], object] | None = None,
 ) -> Violation | None:
-    """Run `scenario` and return its first broken guarantee; None: all hold.
+    """Run `scenario` and return the earliest violation that counts, or None.
 
-    chosen: properties whose violation counts even with an excuse.
-    drive: as for `judge_run`.
-    on_unjudged: is called if the history was too hard to check for consistency.
-    on_excused: gets the violations of the run, if it has some and each has an excuse.
-    on_unchecked: gets the names of the properties that the run has not put to the test.
-    is_lean: as for `Cluster`; a violation has to be confirmed without it.
-    on_checked: gets what the run has shown about each property.
+    Args:
+        chosen: The properties whose violations count even if they have an exemption.
+        drive: Advances the cluster to the end of the run.
+        on_unjudged: Called if the history was too complex for the consistency checker.
+        on_excused: Called with the violations if there are some and all have an exemption.
+        on_unchecked: Called with the names of the properties that the run did not check.
+        is_lean: Whether to allow the faster network. The caller must confirm a violation without
+            it.
+        on_checked: Called with a `RunCheck` for each property.
     """
     with deferred_gc():
         events = _record(Cluster(scenario, seed=seed, trace=False, is_lean=is_lean), drive)
@@ -140,7 +149,10 @@ def _checks_of(
     excused: Sequence[Violation],
     chosen: Collection[str],
 ) -> Iterator[RunCheck]:
-    """Yield what a run has shown about each property; `chosen` is as for `first_violation`."""
+    """Yield, for each property, whether the run checked it, violated it or was skipped.
+
+    `chosen` names the properties for which exemptions do not apply.
+    """
     scenario, violated = run.scenario, {violation.property for violation in violations}
     is_outside = any(verdict.name == assumptions.NAME for verdict in verdicts)
     reasons = {violation.property: violation.excuse_name for violation in reversed(excused)}
@@ -157,7 +169,7 @@ def _checks_of(
         elif is_outside:
             yield RunCheck(name, skipped_for=OUTSIDE, due=due)
         elif lost_at is not None and name in STORE_PROPERTIES and name not in chosen:
-            # Later answers are no evidence, because wrong ones would not have counted.
+            # Answers after the loss prove nothing, because wrong ones would have been exempted.
             earlier = (one for one in monitor.changes if one.name == name and one.tick <= lost_at)
             has_held = any(change.standing == "holds" for change in earlier)
             yield RunCheck(name, is_checked=has_held, skipped_for=LOST_STATE)
@@ -174,7 +186,7 @@ def _checks_of(
 
 
 def _is_outside(run: Evidence, tick: int) -> bool:
-    """Return whether the run has left the assumptions of its peers by `tick`."""
+    """Return whether the run has violated one of the peers' assumptions by `tick`."""
     return bool(
         run.show(BreachTracker(run.scenario.assumptions, run.scenario.peers), tick).breaches
     )
@@ -188,9 +200,10 @@ def _violations(verdicts: Sequence[PropertySummary]) -> list[Violation]:
 def _behind_excuses(
     broken: Violation, run: Evidence, excuses: Collection[str]
 ) -> Iterator[Violation]:
-    """Yield `broken` with its excuse, then the violations of its property that it has hidden.
+    """Yield `broken` with its exemption, if any, and then the later violations that it hides.
 
-    A verdict states only the first violation.  So the run is judged again without what is excused.
+    A verdict contains only the first violation of a property. If that one is exempted, we check the
+    run again without the exempted key or removals, to find the next one.
     """
     name, events = broken.property, run.events
     for _ in range(_MAX_EXCUSED_KEYS):
@@ -218,7 +231,11 @@ def _behind_excuses(
 def _judge_again(
     scenario: Scenario, events: Sequence[AnyEvent], shown: Sequence[AnyEvent]
 ) -> list[Violation]:
-    """Return the violations of a run with these `events`, which the properties see as `shown`."""
+    """Check the properties again on edited events, and return the violations.
+
+    The properties receive `shown`, and the trackers that they rely on receive the original
+    `events`. Both sequences must have the same length.
+    """
     monitor, observers = new_monitor(scenario)
     trackers, properties = EventDispatcher(observers[:-1]), EventDispatcher([monitor])
     for event, seen in zip(events, shown, strict=True):
@@ -230,7 +247,7 @@ def _judge_again(
 def _record(
     cluster: Cluster, drive: Callable[[Cluster, EventDispatcher], object]
 ) -> list[AnyEvent]:
-    """Return the events of a run; to play and then to judge is faster than both in turns."""
+    """Run `cluster` and return all events. Checking them afterwards is faster than tick by tick."""
     recorder = _Recorder()
     with closing(cluster):
         drive(cluster, recorder)
@@ -247,11 +264,15 @@ class _Recorder(EventDispatcher):
 
 
 class _DirtyReads:
-    """Finds the `first` read of a write that had been reported as failed; nothing excuses that."""
+    """Finds reads that returned the value of a write that had been reported as failed.
+
+    `first` is the earliest such violation, or None. No exemption applies to it.
+    """
 
     def __init__(self, events: Iterable[AnyEvent]) -> None:
         self.first: Violation | None = None
-        self._writes: dict[tuple[str, str | None], int] = {}  # by key and value: those not failed
+        # For each (key, value) pair, the number of its writes that have not failed.
+        self._writes: dict[tuple[str, str | None], int] = {}
         for event in events:
             if type(event) is OperationStarted or type(event) is OperationEnded:
                 self._on_event(event)
@@ -262,7 +283,8 @@ class _DirtyReads:
             if kind.stores:
                 self._writes[write] = self._writes.get(write, 0) + 1
         elif event.outcome == "failure":
-            if kind.stores and write in self._writes:  # else its value is a workload's answer
+            # If the pair is unknown, the value is a workload's answer and was not written.
+            if kind.stores and write in self._writes:
                 self._writes[write] -= 1
         elif event.outcome == "success" and not kind.writes and self._writes.get(write) == 0:
             text = f"Key {event.key}: Peer {event.coordinator} read '{event.value}' at "

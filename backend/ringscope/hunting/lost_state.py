@@ -1,11 +1,11 @@
-"""How many peers may lose their state before a user's store is no longer expected to be right.
+"""Limit how many peers may lose their state while a user's store still has to be correct.
 
-No protocol keeps data if all its copies are erased, one after the other.  The assumption `crashes`
-does not rule that out, because it only limits the peers that are down at the same time.  So the
-search counts the *different* peers that have lost their state in a run.  It checks consistency and
-durability until that count exceeds `max_lost_peers`.
+No protocol can keep data if all copies are erased, one after the other. The assumption `crashes`
+does not prevent that, because it only limits how many peers are down at the same time. The search
+therefore counts the *different* peers that have lost their state in a run. It checks consistency
+and durability until that count exceeds `max_lost_peers`.
 
-The count comes only from crashes and restarts, so it does not matter where a node keeps its data.
+The count is based only on crashes and restarts, so it does not matter where a node keeps its data.
 """
 
 from collections.abc import Iterable
@@ -17,15 +17,15 @@ _CHANGES_OF_PEERS = frozenset({PeerStarted, PeerFailed, PeerLeft})
 
 
 def crash_loses_state(scenario: Scenario) -> bool:
-    """Return whether the peers of `scenario` have no disk, so that each crash erases one."""
+    """Return whether the peers of `scenario` use no disk, so that a crash erases a peer's state."""
     return not scenario.capabilities.uses_disk
 
 
 def max_lost_peers(scenario: Scenario, size: int) -> int:
-    """Return how many peers of a group of `size` may lose their state.
+    """Return how many different peers, in a group of `size`, may lose their state in one run.
 
-    That is the assumption `crashes`.  Without it, it is `tolerates`, but at least 1.  One peer
-    always has to keep its state.
+    The limit is the node's assumption `crashes` if it declares that, and otherwise its `tolerates`,
+    but at least 1. In either case, at least one peer must keep its state.
     """
     assumed = scenario.assumptions
     if assumed.crashes is not None:
@@ -34,10 +34,10 @@ def max_lost_peers(scenario: Scenario, size: int) -> int:
 
 
 def find_excess_loss(scenario: Scenario, events: Iterable[AnyEvent]) -> int | None:
-    """Return the first tick in which too many peers had lost their state; None if there is none.
+    """Return the first tick at which too many peers had lost their state, or None.
 
-    A peer loses its state when it crashes without a disk, or restarts without its disk.  A peer
-    that leaves has time to pass its state on, and only makes the group smaller.
+    A peer loses its state if it crashes and uses no disk, or if it restarts without its disk. A
+    peer that leaves has time to hand its state over, so it only makes the group smaller.
     """
     group, is_diskless = set(range(1, scenario.peers + 1)), crash_loses_state(scenario)
     crashed, lost = set[int](), set[int]()

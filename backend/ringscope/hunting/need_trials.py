@@ -1,6 +1,8 @@
-"""Tests what a finding needs: one shrunk run does not show that no other does without it.
+"""Test whether a violation really needs the faults in its finding.
 
-All of it is bounded by counts, so a finding is the same on every machine.
+A shrunk run may contain a lost message, although another run would show the same bug without one.
+This module looks for such runs. Each trial is limited by a count, so that a finding is the same on
+every machine unless the search runs out of time.
 """
 
 from collections.abc import Collection, Iterator
@@ -27,21 +29,22 @@ from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.conf_syntax import ErrorCollector, parse_entries
 from ringscope.time_limit import OutOfTimeError, until
 
-#: Schedules that the needs of one finding share, and that each of them gets at least.
+#: The number of schedules that all needs of a finding share, and the minimum for each need.
 SCHEDULES, LEAST_SCHEDULES = 30, 10
-#: The most seeds, and ticks in all, that are played for a run without any fault.
+#: The limits on the number of seeds and on the total ticks for `without_faults`.
 FAULTLESS_SEEDS, FAULTLESS_TICKS = 100, 6_000
 
 
 def without_faults(small: ShrinkState, judge: FindViolation) -> ShrinkState | None:
-    """Return a run with the same clients and violation but no fault, if another seed gives one.
+    """Try other seeds to reproduce the violation with the same clients but no faults.
 
-    It is twice as long: a fault often only brings about early what the peers' own draws do later.
+    Returns a new state to shrink, or None. The trial runs are twice as long, because a fault often
+    just triggers early what the peers' random timeouts would cause later.
     """
     clients = [one for one in small.actions if not isinstance(one, Fault)]
     if len(clients) == len(small.actions) or not profile_of(small.scenario).draws_timeouts:
         return None
-    with suppress(ScenarioError):  # a client may go to a peer that has joined
+    with suppress(ScenarioError):  # A client may use a peer whose JOIN was removed.
         ticks = 2 * small.scenario.ticks
         calm = small.scenario.with_(ticks=ticks, timeline=clients)
         for seed in range(1, min(FAULTLESS_SEEDS, FAULTLESS_TICKS // ticks) + 1):
@@ -58,9 +61,14 @@ def tried_needs(
     promise: Collection[str],
     deadline: float,
 ) -> list[Need]:
-    """Return the `needs` of a shrunk run, each with the result of a search that rules it out.
+    """Test whether the violation still occurs when each of `needs` is forbidden.
 
-    plan: of the search that has `found` it.  The dropped assumptions are taken up together.
+    Returns the needs with `tried` and `is_refuted` filled in. If some needs are assumptions that
+    the user dropped, only those are returned, and they are restored together in one test.
+
+    Args:
+        found: The shrunk run.
+        plan: The plan of the search that found the run.
     """
     declared, cost = found.scenario.capabilities.assumptions, profile_of(found.scenario).run_cost
     groups = [(declared, [one for one in needs if one.is_dropped])]
@@ -70,11 +78,11 @@ def tried_needs(
     for assumed, group in groups:
         count = max(1, max(LEAST_SCHEDULES, SCHEDULES // len(groups)) // cost)
         tried, is_refuted = 0, False
-        # The finding says how far the search has come.
+        # If we have to stop early, the finding reports the schedules tried so far.
         with suppress(ScenarioError, OutOfTimeError), until(deadline):
             is_refuted = _is_alike(_confined(found, assumed, promise), found.broken)
             for broken in () if is_refuted else _search(found, assumed, plan, promise, count):
-                tried += broken is None  # another violation may have hidden this one
+                tried += broken is None  # A different violation may have hidden ours.
                 if is_refuted := _is_alike(broken, found.broken):
                     break
         result += [one._replace(tried=tried, is_refuted=is_refuted) for one in group]
@@ -86,7 +94,7 @@ def _is_alike(one: Violation | None, other: Violation) -> bool:
 
 
 def _confined(found: Violated, assumed: Assumptions, promise: Collection[str]) -> Violation | None:
-    """Return the violation of the run with weaker faults, such as a clog in place of a cut."""
+    """Rerun `found` with its faults weakened to satisfy `assumed`, and return any violation."""
     bare = _supposing(found.scenario.with_(timeline=()), assumed)
     confinement = Confinement(bare, RandomStream(found.seed, "needs").randbelow)
     actions = found.scenario.timeline
@@ -96,7 +104,7 @@ def _confined(found: Violated, assumed: Assumptions, promise: Collection[str]) -
 
 
 def _late_for_lost(action: Action, ticks: int) -> Action:
-    """Return `action` with a delay beyond the end of the run in place of a loss."""
+    """Replace a cut or a dropped message by a delay of `ticks`. Other actions are unchanged."""
     if isinstance(action, Cut):
         return Delay(action.tick, (ticks, ticks), action.links, action.until)
     if isinstance(action, DropMessage):
@@ -112,13 +120,14 @@ def _search(
     promise: Collection[str],
     count: int,
 ) -> Iterator[Violation | None]:
-    """Yield the violations of `count` schedules within `assumed`; None for each that has none."""
+    """Run `count` schedules that satisfy `assumed`, and yield the violation of each, or None."""
     given = plan.scenario
     start = _supposing(bare_scenario(given, given.peers, given.ticks), assumed)
     if not has_only_demo_lines(given):
         start = start.with_actions(one for one in given.timeline if not isinstance(one, Fault))
     within = RandomSchedules(start, plan.seed, operations=plan.operations)
-    # The schedule with the same number has the same tactic, and these end with a calm if it does.
+    # We start at the same number to get the same tactic. For liveness, `step` selects the schedules
+    # that end with a fault-free period if the original one does.
     step = profile_of(start).calm_period() if found.broken.property in LIVENESS else 1
     for number in range(found.number, found.number + count * step, step):
         _, violated = attempt(within, number, promise, Reached())
@@ -126,7 +135,10 @@ def _search(
 
 
 def _supposing(scenario: Scenario, assumed: Assumptions) -> Scenario:
-    """Return `scenario` as it would be after that declaration, by which all peers start at once."""
+    """Return `scenario` as if its node had declared the assumptions `assumed`.
+
+    As with a real declaration, all peers start at once unless `STARTS_PER_TICK` is set.
+    """
     peers = assumed.nearest_size(scenario.peers)
     keys = {one.key for one in parse_entries(scenario.text, ErrorCollector(scenario.name))}
     starts = scenario.starts_per_tick

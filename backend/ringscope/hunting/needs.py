@@ -1,4 +1,4 @@
-"""What a finding needs, in the terms of assumptions."""
+"""Describe which kinds of faults a finding needs, in terms of the assumptions of a node."""
 
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
@@ -17,12 +17,15 @@ POWER_CUT = "a power cut"
 
 
 class Need(NamedTuple):
-    """Something that happens in a finding.
+    """A kind of fault that occurs in a finding, and the assumption that would forbid it.
 
-    name, value: an assumption that rules it out; noun: what it is, as in "a lost message".
-    is_dropped: the node declares an assumption against it, which the scenario has dropped.
-    tried: how many schedules under that assumption violated nothing; see `need_trials`.
-    is_refuted: a run under it has the same violation.
+    Attributes:
+        name: The name of the assumption, such as "loss".
+        value: The value of the assumption that forbids the fault, such as False.
+        noun: The fault in words, such as "a lost message".
+        is_dropped: Whether the node declares the assumption, but the scenario has dropped it.
+        tried: How many schedules passed under the assumption; see `need_trials`.
+        is_refuted: Whether the same violation also occurred under the assumption.
     """
 
     name: str
@@ -34,9 +37,10 @@ class Need(NamedTuple):
 
 
 def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
-    """Return what happens in a run, as far as its node has not declared that it copes with it.
+    """Run `scenario` and return the kinds of faults that occur, such as loss or restarts.
 
-    In a shrunk run all of it is needed for the violation in `tick`.
+    A fault is left out if the node has declared a bound for it and the run stays within that bound.
+    In a shrunk run, all remaining faults are needed for the violation at `tick`.
     """
     size, declared = scenario.peers, scenario.capabilities.assumptions
     perfect = Assumptions(
@@ -75,9 +79,9 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
         ),
     }
     if "reordering" in names or all(effect_of(one).copies for one in faults if lateness(one)):
-        names.discard("delay")  # the point of such a delay is the overtaking, or the second copy
+        names.discard("delay")  # The delay only serves to reorder or duplicate a message.
     if "partial_steps" in names and down == 1:
-        names.discard("crashes")  # that goes without saying
+        names.discard("crashes")  # A crash within a step already implies one crash.
     names = (names - {*declared.declared}) | {*breached.breaches}
     known["reliable"] = declared.reliable, "the crash or departure of a reliable peer"
     return [
@@ -88,13 +92,13 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
 
 
 def describe_needs(scenario: Scenario, needs: Sequence[Need]) -> Iterator[str]:
-    """Yield what a run needs, and which assumptions are known not to rule the violation out.
+    """Yield a paragraph on which faults a run needs, and which assumptions would not help.
 
-    It never suggests an assumption.  A few dozen schedules without a violation do not show that the
+    The text never recommends an assumption. A few dozen passing schedules do not prove that the
     node is correct under it, and an author who declares it may hide a real bug.
 
     Args:
-        needs: As `tried_needs` returns them.
+        needs: The result of `tried_needs`. If it is empty, nothing is yielded.
     """
     if not needs:
         return
@@ -120,22 +124,22 @@ def describe_needs(scenario: Scenario, needs: Sequence[Need]) -> Iterator[str]:
 
 
 class _Order:
-    """Finds out whether a message has overtaken another one on its link."""
+    """Detects whether a message has overtaken an earlier message on the same link."""
 
     def __init__(self) -> None:
         self.handlers = {MessagesSent: self.on_event}
         self.is_changed = False
-        self._last: dict[tuple[int, int], int] = {}  # by link, the latest arrival so far
+        self._last: dict[tuple[int, int], int] = {}  # The latest arrival tick on each link.
 
     def on_event(self, event: AnyEvent) -> None:
         if isinstance(event, MessagesSent) and event.layer == "store":
-            # A copy that a fault has added is no overtaking, however late it comes.
+            # A duplicate does not count as reordering, however late it arrives.
             originals = len(event.sources) - len(event.copies)
             arrivals = event.arrivals[:originals]
             for source, target, arrival in zip(
                 event.sources, event.targets, arrivals, strict=False
             ):
-                if arrival > 0:  # else it is lost, or waits in order on a clogged link
+                if arrival > 0:  # Otherwise the message is lost, or queued on a clogged link.
                     last = self._last.get((source, target), 0)
                     self.is_changed |= arrival < last
                     self._last[source, target] = max(arrival, last)

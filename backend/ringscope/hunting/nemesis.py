@@ -1,7 +1,13 @@
-"""The nemesis: plays the phases of a tactic against a run, one after the other in a circle.
+"""The nemesis, which injects the faults of a swarm schedule while the run is in progress.
 
-It knows no protocol, only the `parts`: it waits for the start of a phase, chooses the target, ends
-the fault before, injects the new one, and sends clients to both sides.
+It cycles through the phases of a tactic (see `parts`), and does not depend on any protocol. In each
+phase it:
+
+1. waits for a trigger, such as a peer becoming leader,
+2. chooses the target peers,
+3. ends the previous fault, if that fault may end early,
+4. injects the new fault, and
+5. sends client operations to both sides of the fault.
 """
 
 from collections import defaultdict
@@ -26,16 +32,21 @@ from ringscope.hunting.values import Dice
 from ringscope.hunting.watch import Watch
 from ringscope.simulation.cluster import Cluster
 
-#: More messages in one tick than so many, and so many for each link, are a flood.
+#: A tick is a flood if it has more than `_FLOOD` messages plus `_FLOOD_PER_LINK` for each link.
 _FLOOD, _FLOOD_PER_LINK = 200, 10
 _WINS = Trigger("wins")
 
 
 class Nemesis:
-    """Injects faults into `cluster` until tick `calm`, and adds them to `actions`.
+    """Injects the faults of `tactic` into a running cluster, in reaction to what the peers do.
 
-    confinement: admits each fault, or a weaker one, or none.
-    pivot: the peer that the weather may reboot.
+    Call `strike` before each tick and `observe` after it, and `withdraw` at the end.
+
+    Args:
+        actions: The list to which each injected fault is appended.
+        calm: The tick at which all faults end.
+        confinement: Weakens or rejects the faults that the peers' assumptions forbid.
+        pivot: The peer to reboot repeatedly, if the tactic has a `reboot_chance`.
     """
 
     def __init__(
@@ -55,23 +66,27 @@ class Nemesis:
         self._confinement, self._watch = confinement, Watch(cluster, clients, dice, triggers)
         self._left, self._place, self._since = tactic.most, 0, cluster.tick
         self._rebooting = pivot if tactic.weather.reboot_chance else None
-        self._planned: dict[int, list[int | None]] = defaultdict(list)  # by tick, the subjects
-        self._down: dict[int, int] = {}  # by peer that it has crashed, the tick of its restart
-        self._apart: dict[int, int] = {}  # by peer of a target, the end of its fault
-        self._standing: list[int] = []  # the places in `actions` of faults that may end early
+        # Maps a tick to the subjects of the triggers whose faults are due then.
+        self._planned: dict[int, list[int | None]] = defaultdict(list)
+        self._down: dict[int, int] = {}  # The restart tick of each peer that we crashed.
+        # For each targeted peer, the tick at which its fault ends.
+        self._apart: dict[int, int] = {}
+        self._standing: list[int] = []  # Indexes into `actions` of the faults that may end early.
         self._ends_on_trigger = False
         self._servers = clients.servers
         self._spared = self._servers if tactic.spares_servers else []
         clients.avoid(self._rebooting)
-        self._struck: dict[int, Sequence[int]] = {}  # by place of a fault, its target
-        self._steps = dice.randbelow(self._phase.start.steps)  # those that it still lets pass
+        self._struck: dict[int, Sequence[int]] = {}  # The targets of each fault, by its index.
+        # The number of `step` triggers to skip before the phase starts.
+        self._steps = dice.randbelow(self._phase.start.steps)
         starts = (one.sort for phase in tactic.phases for one in phase.start.triggers)
         self._follows_steps = not {"step", "settled"}.isdisjoint(starts)
         self.replays = Replays(cluster, self._watch, dice, triggers, tactic.weather.replays)
         self._rushes, self._winners = dice.chance(tactic.rush), list[int]()
         is_unwritten = self._follows_steps and dice.chance(20)
         if any(phase.clients.outside for phase in tactic.phases) and not is_unwritten:
-            clients.send_errand(self._others(()), 1, reads_first=False)  # something to lose
+            # Start with a write, so that the faults have data to endanger.
+            clients.send_errand(self._others(()), 1, reads_first=False)
 
     @property
     def _phase(self) -> Phase:
@@ -80,12 +95,13 @@ class Nemesis:
     # --- the start ------------------------------------------------------------------------------
 
     def observe(self, events: Sequence[AnyEvent], roles: Mapping[int, Roles]) -> None:
-        """Plan faults for the triggers of the tick that has just ended."""
+        """Look for the current phase's triggers in the last tick, and schedule its fault."""
         dice, watch, start, now = self._dice, self._watch, self._phase.start, self._cluster.tick
         watch.observe(events, roles)
         self.replays.observe()
         apart, winners = self._out_of_reach(), self._winners
-        # A lease of the old leader may end within a tick, so clients do not wait for the new one.
+        # The old leader's lease may expire within a tick, so clients contact a likely winner before
+        # it has taken its role.
         self._winners = sorted({*watch.showing(_WINS, 0, apart)}) if self._rushes else []
         for peer in self._winners:
             self._clients.greet(peer)
@@ -108,7 +124,7 @@ class Nemesis:
             self._end_duplication()
 
     def strike(self) -> None:
-        """Inject what is due in the next tick."""
+        """Inject the faults, restarts and replayed messages that are due in the next tick."""
         now, phase = self._cluster.tick, self._phase
         subjects = self._planned.pop(now, [])
         if not subjects and 0 < phase.start.patience <= now - self._since:
@@ -119,7 +135,8 @@ class Nemesis:
                 self._play(phase, subject)
                 self._left -= len(self._actions) > before
                 self._turn_to_next_phase()
-        # A tick after a fault, nothing from the target is left to mend what an old message does.
+        # One tick after a fault, the target's last messages have arrived, so it can no longer
+        # correct the effect of an old message.
         self.replays.send_to(self._others(()) if self._since == now - 1 else self._watch.expecting)
         one, chance = self._rebooting, self._tactic.weather.reboot_chance
         has_sent = one and any(source == one for source, _, _ in self._watch.sent)
@@ -170,7 +187,10 @@ class Nemesis:
     # --- the target -----------------------------------------------------------------------------
 
     def _choose(self, target: Target, subject: int | None, before: Sequence[int]) -> list[int]:
-        """Return the peer of `target` and then its company; nothing if that peer does not run."""
+        """Return the peers to target, with the main peer first, or [] if that peer is not running.
+
+        `before` contains the peers that are still unreachable because of earlier faults.
+        """
         dice, size = self._dice, self._cluster.size
         if target.peer != "subject" or subject is None:
             peers = [*filter(self._clients.can_ask, self._others([*before, *self._spared]))]
@@ -187,7 +207,8 @@ class Nemesis:
         minority = (size - 1) // 2 if target.company == "minority" and dice.chance(70) else 1
         count = {"half": size // 2, "majority": size // 2 + 1, "all": size}.get(target.company)
         others = dice.sample(self._others([subject, *self._spared]), size)
-        if dice.chance(70):  # then the next quorum shares as few peers with the last as can be
+        # Prefer reachable peers, so that the next quorum overlaps the last as little as possible.
+        if dice.chance(70):
             others.sort(key=before.__contains__)
         return [subject, *others[: max(0, (count or minority) - 1)]]
 
@@ -200,7 +221,7 @@ class Nemesis:
     # --- the fault ------------------------------------------------------------------------------
 
     def _inflict(self, fault: FaultName, peers: Sequence[int], until: int) -> dict[int, int]:
-        """Return the peers that `fault` has put out of reach, each with the end of that."""
+        """Inject `fault` on `peers`, and return the end tick for each peer that it affects."""
         now, clients = self._cluster.tick, self._clients
         running = [*filter(clients.can_ask, peers)]
         if fault == "crash":
@@ -245,19 +266,23 @@ class Nemesis:
         return LinkSet(here, None, fault not in ("mute", "hush"), "targets")
 
     def _set_clocks(self, struck: Sequence[int], bound: int, until: int) -> None:
-        """Perhaps let a lease seem longer to those `struck`, and shorter to the others."""
+        """Randomly set the clocks of `struck` back by `bound`, and the other clocks forward.
+
+        A lease then seems to last longer on the targeted peers than on the others.
+        """
         for peers, by in ((struck, -bound), (self._others(struck), bound)):
             for peer in filter(self._clients.can_ask, peers if self._dice.chance(50) else ()):
                 self.inject(Skew(self._cluster.tick, peer, by, until))
 
     def reboot(self, peers: Sequence[int]) -> None:
-        """Crash `peers` so briefly that they mostly still get the messages under way."""
+        """Crash and restart `peers` so quickly that most messages in flight still reach them."""
         if self._confinement.limits_lost_state:  # Only the first few will be admitted.
             peers = self._watch.busiest_first(peers)
         for peer in filter(self._clients.can_ask, peers):
             later = self._dice.choose((0, 0, 0, 1))
             if self._crash(peer, self._cluster.tick + later) and not later:
-                self._restart(peer)  # before the next crash, since only a few may be allowed
+                # Restart before the next crash, since only a few peers may be allowed to be down.
+                self._restart(peer)
 
     def _crash(self, peer: int, back: int) -> bool:
         crash = profile_of(self._cluster.scenario).crash(self._cluster.tick, peer)
@@ -266,15 +291,21 @@ class Nemesis:
         return crashed
 
     def admit_crash(self, fault: StepCrash, back: int) -> bool:
-        """Take over a crash within the current tick, if it is allowed; `back`: its restart."""
+        """Record a crash within a step if the assumptions allow it, and return whether they do.
+
+        The peer is then restarted at tick `back`.
+        """
         if is_allowed := bool(self._confinement.admit(fault)):
             self._actions.append(fault)
             self._down[fault.sender], self._clients.absent[fault.sender] = back, back + 1
         return is_allowed
 
     def inject(self, fault: Fault) -> Fault | None:
-        """Inject `fault`, or a weaker one within the peers' assumptions; return which, if any."""
-        # A second wrong clock replaces the first, and their lines may not overlap.
+        """Inject `fault`, weakened if the assumptions require it.
+
+        Returns the fault that was injected, or None if it was rejected.
+        """
+        # A new clock skew replaces an earlier one on the same peer, and the two must not overlap.
         replaced = []
         if isinstance(fault, Skew):
             replaced = [place for place, one in enumerate(self._actions) if fault.replaces(one)]
@@ -289,7 +320,7 @@ class Nemesis:
     # --- the end --------------------------------------------------------------------------------
 
     def _end_early(self) -> None:
-        """End the faults of the last phase now, as if their lines had said so all along."""
+        """End the previous phase's faults now, and record the earlier end in `actions`."""
         now, clients = self._cluster.tick, self._clients
         for place in self._standing:
             fault = self._actions[place]
@@ -313,7 +344,7 @@ class Nemesis:
         return has_ended
 
     def _end_duplication(self) -> None:
-        """End all duplication now: if peers forward messages, it doubles them at each hop."""
+        """End all duplication faults, because they double forwarded messages at every hop."""
         for place, one in enumerate(self._actions):
             if isinstance(one, DuplicateMessages):
                 self._end(place)
@@ -323,7 +354,8 @@ class Nemesis:
         offered, now = self._cluster.capabilities, self._cluster.tick
         self._clients.absent[peer] = now + 1
         is_diskless = crash_loses_state(self._cluster.scenario)
-        # Also for a node without a disk: the finding then tests the version that has one.
+        # We use KEEP for a node without a disk too, so that the finding still tests the node after
+        # its author adds one.
         keep = offered.relies_on_disk or is_diskless or self._dice.chance(75)
         if self.inject(Restart(now, peer, keep)):
             if self._tactic.weather.resets_clocks and offered.reads_clock and 0 < now < self._calm:
@@ -335,9 +367,13 @@ class Nemesis:
             self._clients.give_up_on(peer)
 
     def withdraw(self, count: int) -> None:
-        """Restart the peers that it has crashed, but leave `count` down; other faults end now."""
+        """Restart the crashed peers at the end of the faults, but leave up to `count` peers down.
+
+        The peers that stay down are chosen now, and are crashed if they are still running.
+        """
         lost = self._choose_lost(count) if count else []
-        if self._cluster.scenario.assumptions.crashes is not None:  # make room for the lost ones
+        # Restart first, so that the new crashes stay within the limit on peers that are down.
+        if self._cluster.scenario.assumptions.crashes is not None:
             self._restart_all_but(lost)
         for peer in lost:
             if peer not in self._down:
@@ -350,10 +386,13 @@ class Nemesis:
             self._restart(peer)
 
     def _choose_lost(self, count: int) -> list[int]:
-        """Return any peers or the busiest, of which one is a leader or the only server."""
+        """Choose up to `count` peers to stay down, either at random or the busiest first.
+
+        The busiest peers are likely to include the leader or the only server.
+        """
         size, dice, peers = self._cluster.size, self._dice, self._others(())
         peers = self._watch.busiest_first(peers) if dice.chance(50) else dice.sample(peers, size)
-        # Peers that a line of the user's scenario has stopped count as lost, too.
+        # Peers that the user's scenario has stopped also count towards `count`.
         ours = [peer for peer in peers if peer in self._down or self._clients.can_ask(peer)]
         mortal = [*filter(self._confinement.may_ever_crash, ours)]
         return mortal[: max(0, count - (size - len(ours)))]

@@ -1,4 +1,4 @@
-"""Fits schedules to what the peers offer: no search should blame them for anything else."""
+"""Adapt schedules to the peers' capabilities, so that a missing feature does not count as a bug."""
 
 from collections.abc import Iterable, Iterator
 
@@ -12,14 +12,14 @@ from ringscope.hunting.values import GenerationContext, RandBelow
 from ringscope.scenario import Scenario
 from ringscope.workloads.draws import with_workload
 
-#: The class of `reboots`; by default only nodes that use their disk get it.
+#: The fault class that `reboots` generates. By default, only nodes that rely on a disk get it.
 REBOOT = "reboot"
-#: The class of `swarm`; by default only users' nodes get it.
+#: The fault class that the module `swarm` generates. By default, only users' nodes get it.
 SWARM = "swarm"
 
 
 def unfit_classes(scenario: Scenario) -> set[str]:
-    """Return the classes of faults that are not tried unless they are named."""
+    """Return the fault classes that do not suit these peers, and are tried only on request."""
     offered = scenario.capabilities
     unfit = {"churn", "rejoin"} if offered.relies_on_disk else {REBOOT}
     unfit.update(profile_of(scenario).unfit_classes)
@@ -34,7 +34,11 @@ def unfit_classes(scenario: Scenario) -> set[str]:
 
 
 def fit_faults(actions: Iterable[Action], scenario: Scenario) -> Iterator[Action]:
-    """Yield `actions` such that no disk in use is lost, and peers without lists stay the same."""
+    """Yield `actions`, adapting or dropping the faults that the peers are not designed for.
+
+    Peers that rely on a disk always restart with it. Peers without member lists never join or
+    leave.
+    """
     offered = scenario.capabilities
     needs_disk, has_lists = offered.relies_on_disk, offered.has_member_lists
     size = scenario.peers
@@ -45,7 +49,8 @@ def fit_faults(actions: Iterable[Action], scenario: Scenario) -> Iterator[Action
             action = profile_of(scenario).crash(action.tick, action.peer)
         if isinstance(action, Join) and action.peer > size:
             size = action.peer
-        elif needs_disk and isinstance(action, Join | Churn):  # they bring peers back empty
+        # These would bring a peer back without its disk.
+        elif needs_disk and isinstance(action, Join | Churn):
             continue
         if has_lists or max(action.peers, default=0) <= size:
             yield (
@@ -56,10 +61,10 @@ def fit_faults(actions: Iterable[Action], scenario: Scenario) -> Iterator[Action
 def fit_operations(
     actions: Iterable[Action], scenario: Scenario, seed: int = 1
 ) -> Iterator[Action]:
-    """Yield `actions` with only operations that the peers handle.
+    """Yield `actions`, adapting or dropping the client operations that the peers cannot handle.
 
-    For peers that may compute with values, they write numbers if those of the scenario do.
-    With a workload, its `Draws` from `seed` take the place of the store's operations.
+    If `writes_numbers` is true, a value such as "v7" becomes "7". If the node has a workload, the
+    store's operations are replaced by requests that are drawn from the workload with `seed`.
     """
     offered = scenario.capabilities
     if offered.workload:
@@ -74,7 +79,10 @@ def fit_operations(
 
 
 def writes_numbers(scenario: Scenario) -> bool:
-    """Return whether its peers may compute with values, and its clients write only numbers."""
+    """Return whether generated values must be numbers.
+
+    That is the case if the peers may interpret values, and the scenario writes only integers.
+    """
     operations = (one for one in scenario.timeline if isinstance(one, ClientOperation))
     values = [one.value or "" for one in operations if one.stores]
     are_numbers = bool(values) and all(value.lstrip("+-").isdecimal() for value in values)
@@ -82,14 +90,17 @@ def writes_numbers(scenario: Scenario) -> bool:
 
 
 def reboots(scenario: Scenario, randbelow: RandBelow, at: GenerationContext) -> Iterator[Action]:
-    """Yield many crashes of one tick while messages are late, mostly from the start of the run on.
+    """Yield a delay of all messages, and many crashes that each last one tick.
 
-    What a node should have saved, such as its vote, is missed only by a message from before.
+    The faults usually begin as soon as all peers have started. The delay is needed because lost
+    state, such as an unsaved vote, only matters when a message from before the crash arrives.
     """
     first = scenario.start_tick(scenario.peers) + 1
     first += 0 if randbelow(3) else randbelow(max(1, at.ticks - first))
     end = min(first + 100, at.ticks - 1)
-    if first < end:  # no UNTIL: another end gives a DELAY other draws, which hinders shrinking
+    # The delay has no UNTIL, because changing its end would change its random draws and hinder
+    # shrinking.
+    if first < end:
         yield Delay(first, (0, 3 + randbelow(5)), None, None)
     for peer in sorted({1 + randbelow(at.peers) for _ in range(at.peers // 2 + 1)}):
         tick = first + randbelow(10)

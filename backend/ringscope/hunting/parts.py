@@ -1,17 +1,30 @@
-"""The parts of which a swarm schedule is composed.
+"""The building blocks of a swarm schedule, which chooses its faults in reaction to the run.
 
-A `Tactic` is some `Weather`, which lasts all along, and some phases, which follow each other in a
-circle.  A `Phase` has five parts: its start, a target, a fault, the fault's end, and clients.
+A `Tactic` is the plan for one schedule. It has background faults that last throughout (`Weather`),
+and a list of phases that repeats in a cycle. Each `Phase` injects one fault, and has five parts:
+
+- `Start`: when to inject it, for example as soon as a peer becomes leader.
+- `Target`: which peers it affects, for example that peer and others up to a minority.
+- `FaultName`: what happens to them, for example that they are isolated.
+- `End`: how long it lasts.
+- `Sides`: what clients do on each side of the fault.
+
+`tactics` draws a tactic, `nemesis` carries it out, and `swarm` drives the run.
 """
 
 from collections.abc import Sequence
 from typing import Literal, NamedTuple, TypeAlias
 
-#: What the `Nemesis` does to a target.  `isolate`, `mute` and `deafen` cut all its links, those out
-#: or those in; `stall` and `hush` clog all or those out; `cut` and `clog` take some links of one
-#: peer.  `lag` makes its messages so late that they arrive in a later phase.  `shun` cuts only its
-#: links to the servers, or else to the leader.  `strand` leaves it only the servers, and `bridge`
-#: only one peer.  `heal` only ends the fault before.
+#: The faults that the `Nemesis` can apply to the target peers:
+#:
+#: - `isolate`, `mute` and `deafen` cut all their links, the outgoing links, or the incoming links.
+#: - `stall` and `hush` clog all their links, or the outgoing links.
+#: - `cut` and `clog` affect a random subset of the links of one peer.
+#: - `lag` delays their messages so much that they arrive in a later phase.
+#: - `shun` cuts one peer off from the servers or, if there are none, from the leader.
+#: - `strand` leaves them connected only to the servers, and `bridge` only to one other peer.
+#: - `pause` and `crash` stop them until the fault ends, and `reboot` restarts them at once.
+#: - `heal` only ends the previous fault.
 FaultName: TypeAlias = Literal[
     "isolate", "mute", "deafen", "stall", "cut", "clog", "lag", "shun", "pause", "crash", "reboot",
     "hush", "strand", "bridge", "heal",
@@ -19,16 +32,23 @@ FaultName: TypeAlias = Literal[
 
 
 class Trigger(NamedTuple):
-    """Something that happens to a peer, which is then the *subject* of the next fault.
+    """An observable event that can start a phase. The peer concerned is called its *subject*.
 
-    sort: the peer takes a `role`, `sends` or `gets` a kind of message after a silence, writes to
-    its `disk`, or gives an `answer` to a client.  It `wins` if it is about to get a rare kind of
-    message that has made a leader before.  `tick`: a tick has passed, and the subject is any peer.
-    Three sorts are about the peers outside the last target, and have no subject.  They take a
-    `step` when one changes its role or its disk, or a kind of message that is not idle first passes
-    between them.  Their client has been `served` all that it wanted.  They have `settled` when they
-    have a leader, no such client, and no step during a silence.
-    name: the role or the kind.
+    The values of `sort` are:
+
+    - `role`: The peer takes the role `name`.
+    - `sends`, `gets`: The peer sends or is sent a message of the kind `name`, after a silence.
+    - `disk`: The peer changes its disk.
+    - `answer`: The peer completes a client operation successfully.
+    - `wins`: The peer is about to receive a rare kind of message that has made a leader before.
+    - `tick`: A tick has passed. The subject is a random peer.
+
+    Three more sorts have no subject, and refer to the peers that are currently reachable:
+
+    - `step`: A peer changes its role or its disk, or a kind of message is sent for the first time
+      in this phase. Idle messages, such as heartbeats, do not count.
+    - `served`: The retrying client has completed all its operations.
+    - `settled`: There is a leader, no client is retrying, and there has been no recent step.
     """
 
     sort: Literal[
@@ -38,14 +58,16 @@ class Trigger(NamedTuple):
 
 
 class Triggers(NamedTuple):
-    """The triggers that the peers of a scenario can show.
+    """What fault-free trial runs have revealed about a protocol, for use in timing faults.
 
-    prominent: triggers that only a minority of the peers shows, such as the role of a leader.
-    rare: the kinds of messages that a settled group does without, such as those of an election.
-    servers: the places (0: the first, -1: the last) of peers whose job no other peer takes over,
-    such as a configuration master.
-    idle: the kinds of messages that a settled group sends without any client, such as heartbeats.
-    regrouping: the kinds of operations that name peers, and so may change the group.
+    Attributes:
+        every: The triggers for answers and disks, and for each role and kind of message.
+        prominent: The triggers that only a minority of the peers shows, such as the leader role.
+        rare: The kinds of messages that a stable group does not send, such as those of an election.
+        servers: The positions (0 for the first, -1 for the last) of peers with a job that no other
+            peer takes over, such as a configuration master.
+        idle: The kinds of messages that a stable group sends without clients, such as heartbeats.
+        regrouping: The kinds of operations that take peer numbers, and so may change the group.
     """
 
     every: Sequence[Trigger]
@@ -57,22 +79,27 @@ class Triggers(NamedTuple):
 
     @property
     def kinds(self) -> list[str]:
-        """All kinds of messages."""
+        """The names of all kinds of messages in the protocol."""
         return [one.name for one in self.every if one.sort == "gets"]
 
     @property
     def is_led(self) -> bool:
-        """Whether some peer stands out, so that a change of the quorum takes a timeout."""
+        """Whether the protocol has a leader or a server, so that a new quorum needs a timeout."""
         return bool(self.prominent or self.servers)
 
 
 class Start(NamedTuple):
-    """A phase starts upon one of its `triggers`, with this `chance` in percent.
+    """The condition under which a phase injects its fault.
 
-    delay: the most ticks from the trigger to the fault.
-    silence: ticks without a kind of message before the next such message is a trigger.
-    patience: so many ticks after the phase before, it starts without a trigger; 0: never.
-    steps: of so many first steps, a random one is the trigger `step`; another one in each round.
+    Attributes:
+        triggers: The events that can start the phase.
+        chance: The probability, in percent, that a trigger with a subject starts the phase.
+        delay: The maximum number of ticks from the trigger to the fault.
+        silence: How many quiet ticks must precede a `sends`, `gets` or `settled` trigger.
+        patience: The phase starts without a trigger this many ticks after the previous phase. If 0,
+            it waits forever.
+        steps: A `step` trigger fires on a random one of the first `steps` steps. The choice is made
+            again each time the phase comes round.
     """
 
     triggers: Sequence[Trigger] = ()
@@ -84,14 +111,17 @@ class Start(NamedTuple):
 
 
 class Target(NamedTuple):
-    """The peers that a fault strikes: one, and its company.
+    """Describes which peers a fault affects: one main peer, and possibly some others.
 
-    peer: the `subject` of the trigger, a `leader` (a prominent peer, or else the busiest), a
-    `follower` (another one), or `any`.  Only a subject can be in the last target, too.
-    company: nobody, mostly the rest of a `minority`, of `half` the group, of a `majority`, or
-    `all`.  `witnesses`: a minority among the peer and those that it has just heard from.
-    reboots: which other peers reboot in the same tick: all the `rest`, or the `pivots`.  These were
-    not in the last target either, so they alone connect the last quorum with the next.
+    Attributes:
+        peer: The main peer: the `subject` of the trigger, a `leader` (or else the busiest peer), a
+            `follower`, or `any` peer. Only a subject can be a peer that is already unreachable.
+        company: The size of the whole target: the main peer `alone`, up to a `minority`, `half` of
+            the group, a `majority`, or `all`. `witnesses` is a minority drawn from the main peer
+            and the senders of the messages that it has just received.
+        reboots: Which peers outside the target reboot in the same tick: all the `rest`, or only the
+            `pivots`. The pivots were outside the previous target too, so they are the overlap
+            between the old quorum and the new one.
     """
 
     peer: Literal["subject", "leader", "follower", "any"] = "subject"
@@ -100,10 +130,13 @@ class Target(NamedTuple):
 
 
 class End(NamedTuple):
-    """A fault lasts at least half of these `ticks`, unless it ends `early`.
+    """How long the fault of a phase lasts.
 
-    early: with the `next` fault that lasts, or already with the `trigger` of that fault, so that an
-    old leader meets the new one for a moment before that is cut off in turn.
+    Attributes:
+        ticks: The fault lasts between half of this duration and all of it, unless it ends early.
+        early: With `next`, the fault ends when the next lasting fault begins. With `trigger`, it
+            already ends at the trigger of that fault. An old leader then meets the new leader
+            briefly, before the new one is cut off in turn.
     """
 
     ticks: int = 30
@@ -111,12 +144,14 @@ class End(NamedTuple):
 
 
 class Sides(NamedTuple):
-    """The clients on the two sides of a fault.
+    """The client operations that are sent to the two sides of a fault.
 
-    inside: operations asked of the target; in a `burst` they are writes in consecutive ticks.
-    outside: writes that a client of the other peers repeats until they are confirmed.
-    reads_first: that client first repeats a read until it is answered, since a write would cover up
-    the loss of the one before.
+    Attributes:
+        inside: The number of operations that are sent to the main targeted peer.
+        burst: Whether those operations are writes in consecutive ticks.
+        outside: The number of writes that a client retries on the other peers until they succeed.
+        reads_first: Whether that client first retries a read until it is answered. A write would
+            hide the loss of the previous write.
     """
 
     inside: int = 0
@@ -126,9 +161,11 @@ class Sides(NamedTuple):
 
 
 class Phase(NamedTuple):
-    """One fault of a tactic, and what goes with it.
+    """One stage of a tactic: a fault with its start condition, target, duration and clients.
 
-    jam: a kind of message that is lost meanwhile, so that the peers are stuck halfway.
+    Attributes:
+        jam: A kind of message that is dropped everywhere during the fault, so that the protocol
+            gets stuck halfway. It is empty for none.
     """
 
     start: Start
@@ -140,17 +177,23 @@ class Phase(NamedTuple):
 
 
 class Weather(NamedTuple):
-    """The faults that last through all phases.
+    """The background faults of a tactic, which last through all its phases.
 
-    late, lost, twice: percentages of the kinds of messages that have such a fault.
-    stuck: number of kinds of which nearly all messages are very late, or never reach a majority.
-    replays: percentage of the kinds that have `replays`; twice as many of the rare ones.
-    snags: number of rare kinds whose messages are all late, or often lost.
-    jitter: most ticks by which any message is late; loss: percentage of all messages.
-    has_gap: the links between two halves of the group are cut or very slow; one peer is in both.
-    reboot_chance: that peer, which clients avoid, reboots after this percentage of the turns in
-    which it has sent something.
-    resets_clocks: the clock of a peer that restarts begins at 0 again, until the faults end.
+    Attributes:
+        late: The percentage of the message kinds that get a delay fault.
+        lost: The percentage of the message kinds that get a loss fault.
+        twice: The percentage of the message kinds that get a duplication fault.
+        stuck: The number of message kinds that are mostly very late, or never reach a majority.
+        replays: The percentage of the message kinds for which old messages are delivered again. It
+            is doubled for rare kinds.
+        snags: The number of rare message kinds that are always late or often lost.
+        jitter: The maximum random delay of every message, in ticks.
+        loss: The percentage of all messages that are lost.
+        has_gap: Whether the links between two halves of the group are cut or very slow. One peer,
+            the pivot, stays connected to both halves.
+        reboot_chance: The probability, in percent, that the pivot reboots after a turn in which it
+            sent a message. If this is set, clients avoid the pivot.
+        resets_clocks: Whether a restarted peer's clock starts from 0, until the faults end.
     """
 
     late: int = 0
@@ -167,18 +210,24 @@ class Weather(NamedTuple):
 
 
 class Tactic(NamedTuple):
-    """The features of one schedule.
+    """The plan for one swarm schedule: its phases, background faults and client behaviour.
 
-    length: the number of ticks in which faults are injected; most: how many phases inject one.
-    load: the eighths of the operations that are spread over those ticks.
-    checks: percentage of the confirmed writes that a client reads at once through another peer.
-    eager: percentage of the peers that are asked as soon as they are back or prominent.
-    own_group: percentage of such schedules that have the group of the scenario in any case.
-    spares_servers: no fault strikes them, since without them the others may just stand still.
-    audits: clients also read where the `audit` has doubts, and the last ones wait for a leader.
-    fresh_keys: each write has a key of its own, so that no later one covers up its loss.
-    regroups: percentage of the writes that name a peer, mostly one beyond the fault.
-    rush: percentage of such schedules in which a peer is asked in the very tick in which it wins.
+    Attributes:
+        length: The number of ticks during which faults are injected.
+        most: The maximum number of times that a phase injects a fault.
+        load: The share of the operations that is spread randomly over those ticks, in eighths.
+        checks: The percentage of confirmed writes that are read back at once through other peers.
+        eager: The probability, in percent, that a peer gets an operation as soon as it restarts or
+            becomes leader.
+        own_group: The probability, in percent, of keeping the scenario's group size instead of
+            drawing one.
+        spares_servers: Whether faults avoid the servers, without which the others may just stall.
+        audits: Whether clients also read where `audit` suspects a lost write. The final reads then
+            wait for a leader.
+        fresh_keys: Whether each write uses a new key, so that no later write can hide its loss.
+        regroups: The percentage of writes that name a peer, usually one across the fault.
+        rush: The probability, in percent, that clients contact a peer in the same tick in which it
+            wins an election.
     """
 
     length: int

@@ -1,7 +1,8 @@
-"""Replays: an old message arrives again just when its receiver may take it for a new one.
+"""Deliver an old message again, just when its receiver might mistake it for a new one.
 
-A delay that is drawn beforehand seldom meets that moment.  But a copy does nothing on its way,
-so the swarm can decide at that moment that there has been one, and write its line afterwards.
+A delay that is chosen in advance rarely hits that moment. But a duplicate has no effect while it is
+in flight. So the swarm can decide at the right moment that a message was duplicated earlier, and
+add the matching fault to the scenario afterwards.
 """
 
 from collections import defaultdict
@@ -17,12 +18,16 @@ from ringscope.hunting.watch import Watch
 from ringscope.nodes.values import NodeMessage, short_text
 from ringscope.simulation.cluster import Cluster
 
-#: The most replays of a schedule; each is a line that shrinking has to rule out.
+#: The limit on replays in one schedule. Each adds a line that shrinking has to test.
 _MOST = 150
 
 
 class Replays:
-    """Replays messages of a `share` of the kinds, if assumptions and network allow it."""
+    """Records delivered messages, and delivers some of them a second time on request.
+
+    About `share` percent of the message kinds are replayed. Nothing is replayed unless the network
+    is a `SmallNet` and the assumptions allow duplication, reordering and unbounded delay.
+    """
 
     def __init__(
         self, cluster: Cluster, watch: Watch, dice: Dice, triggers: Triggers, share: int
@@ -34,9 +39,10 @@ class Replays:
         may = kinds and assumed.duplication and assumed.reordering and assumed.delay is None
         self._network = network if may and isinstance(network, SmallNet) else None
         self._first = cluster.tick
-        #: By receiver, and by sender and kind: the messages that differed from the one before.
+        #: The old messages by receiver, then by (sender, kind). Consecutive repeats are left out.
         self._old: dict[int, dict[tuple[int, str], list[Held]]] = defaultdict(dict)
-        self._done: list[tuple[Held, int]] = []  # each with its ticks after the original
+        # Each replayed message, with the ticks between the original and the duplicate.
+        self._done: list[tuple[Held, int]] = []
 
     def observe(self) -> None:
         """Remember the messages that have just arrived."""
@@ -48,7 +54,7 @@ class Replays:
                     old.append(held)
 
     def send_to(self, peers: Collection[int]) -> None:
-        """Let each of `peers` get an old message of each kind and sender in the next tick."""
+        """Deliver old messages to `peers` in the next tick, one for each sender and kind."""
         dice, network = self._dice, self._network
         if network is None or not peers:
             return
@@ -59,7 +65,7 @@ class Replays:
                     self._done.append((held, after))
 
     def faults(self) -> Iterator[DuplicateMessage]:
-        """Yield the faults that do the same from the start."""
+        """Yield a `DuplicateMessage` fault for each replay, so that a scenario can reproduce it."""
         for (_, _, sent, place, (source, target, message)), after in self._done:
             earlier = self._watch.traffic[sent - self._first][:place]
             alike = sum(
@@ -70,11 +76,11 @@ class Replays:
 
 
 def _is_news(held: Held, last: Held) -> bool:
-    """Return whether a message was sent after the `last` one, and says something else."""
+    """Return whether `held` was sent after `last` and has different content."""
     message, last_message = held[4][2], last[4][2]
     if held[2:4] <= last[2:4] or message.body == last_message.body:
         return False
-    # Whether equal sets are packed alike differs from process to process.
+    # Equal sets may be serialised differently depending on the process, so compare the fields too.
     return _summary(message) != _summary(last_message)
 
 

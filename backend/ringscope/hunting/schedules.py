@@ -1,14 +1,15 @@
-"""Generates schedules: scenarios with faults and contending clients.
+"""Generate schedules: scenarios with random faults and competing clients.
 
-A schedule depends only on its plan and its number, so every process on every machine generates the
-same.  Faults are random variants of an *example*, a line as in the manual, so every registered
-fault takes part.  The classes of `aimed` choose their peers and ticks instead, and those of
-`swarm` react to the run.
+A schedule depends only on its plan and its number, so it is the same in every process and on every
+machine. Most fault classes randomise an *example*, which is a line such as `DROP 0.3`. That way
+every registered fault can take part. The classes in `aimed` choose their peers and ticks
+deliberately instead, and `swarm` reacts to the run.
 
-No schedule builds on an earlier one, since that found less.  Of ten bugs in Multi-Paxos, Zab and
-Kafka, with ten seconds each, independent schedules found six.  When every other one went on from an
-earlier one, they found four by favouring rare branches, three by rare pairs of branches across
-peers, and four by runs in which a disk had lost entries.
+No schedule builds on an earlier one, because that found fewer bugs. Of ten bugs in Multi-Paxos, Zab
+and Kafka, independent schedules found six, with ten seconds for each bug. When every second
+schedule continued an earlier one, the search found four by favouring rare branches, three by
+favouring rare pairs of branches across peers, and four by favouring runs in which a disk had lost
+entries.
 """
 
 from collections.abc import Iterator, Sequence
@@ -53,7 +54,7 @@ from ringscope.scenario.course_driver import course_timeline
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.play import EventDispatcher
 
-#: Classes of faults that are tried one at a time; every verb is a class of its own, too.
+#: The example lines of each basic fault class. The verb of any fault can be used as a class too.
 CLASSES: dict[str, Sequence[str]] = {
     "none": (),
     "pause": ("PAUSE 3", "SLOW 3 EVERY 4"),
@@ -69,23 +70,23 @@ CLASSES: dict[str, Sequence[str]] = {
     "churn": ("CHURN EVERY 25",),
     "partition": tuple(verb for verb in VERBS if verb.startswith("PARTITION")),
 }
-#: The class of all faults there are, several at a time.
+#: The fault class that mixes all general kinds of faults, several at a time.
 MIXED = "mixed"
-#: Classes of faults that are tried by default; for a user's node they stand for those that fit it.
+#: The default fault classes. Exactly this value means "all classes that suit the peers".
 DEFAULT_CLASSES = (*CLASSES, MIXED, *(name for name in AIMED if name not in LATER_CLASSES))
 _NAMED_CLASSES = (*DEFAULT_CLASSES, *LATER_CLASSES, REBOOT, SWARM)
 _OF_CRASHES = ("crash", "disk", REBOOT)
 
-#: Where a search starts by default.
+#: The default scenario of a search.
 QUIET_CONF = "MAX_NNB: 10\nTICKS: 200\n"
-#: The group in which examples are written.
+#: The group size that the example lines assume.
 _EXAMPLE_PEERS = 10
-#: The share of the schedules in which no more peers lose their state than a node has to survive.
+#: The percentage of schedules that crash no more peers than `max_lost_peers` allows.
 _LIMITED_PERCENT = 80
 
 
 class Schedule(NamedTuple):
-    """Something to try: a scenario, the seed to run it with, and the class of its faults."""
+    """A generated scenario, the seed to run it with, and the name of its fault class."""
 
     scenario: Scenario
     seed: int
@@ -93,21 +94,24 @@ class Schedule(NamedTuple):
 
 
 class SchedulePlan(Protocol):
-    """Schedules by number from 0; `count`: how many there are, None: unlimited."""
+    """A source of schedules for a search, which are numbered from 0."""
 
     @property
     def count(self) -> int | None:
-        """How many schedules there are."""
+        """The number of schedules, or None if it is unlimited."""
 
     def schedule(self, number: int) -> Schedule:
-        """Return one of them."""
+        """Return the schedule with this number."""
 
 
 # --- examples -------------------------------------------------------------------------------------
 
 
 def _read_classes(faults: Names) -> Sequence[str]:
-    """Return these classes of faults, none: the default; raises `ScenarioError` for any other."""
+    """Parse the names of fault classes, and raise `ScenarioError` for an unknown name.
+
+    If there are no names, return `DEFAULT_CLASSES`.
+    """
     classes = read_names("faults", faults) or DEFAULT_CLASSES
     for name in classes:
         if name not in _NAMED_CLASSES:
@@ -116,7 +120,7 @@ def _read_classes(faults: Names) -> Sequence[str]:
 
 
 def examples(faults: str) -> Sequence[Fault]:
-    """Return the examples of a class of faults; raises `ScenarioError` if it is unknown."""
+    """Return the example faults of a fault class. Raise `ScenarioError` if it is unknown."""
     if faults == MIXED:
         special = MessageFault | StepCrash | Forget | HealOnly | Kill
         general = (fault for fault in all_faults() if not issubclass(fault, special))
@@ -135,7 +139,11 @@ def examples(faults: str) -> Sequence[Fault]:
 
 @lru_cache(maxsize=256)
 def example(line: str) -> Fault:
-    """Return the fault of `line`, which has no tick; a verb alone stands for its first example."""
+    """Parse a fault without a tick, such as `FAIL 3`.
+
+    A bare verb such as `FAIL` gives the first usage example of that fault. Raises `ScenarioError`
+    if the line is not a fault.
+    """
     verb = VERBS.get(line.upper())
     action = parse_action(verb.usage()[0] if verb else line, 0)
     if not isinstance(action, Fault):
@@ -144,18 +152,21 @@ def example(line: str) -> Fault:
 
 
 def prerequisite_fault(fault: Fault) -> type[Fault] | None:
-    """Return the fault that must precede `fault`, such as a crash before a restart, or None."""
+    """Return the type of fault that must precede `fault`, such as `Fail` for a restart, or None."""
     try:
         validate(TimelineValidator(_EXAMPLE_PEERS, lambda peer: 0, False), fault, 1)
     except ScenarioError:
         ending = fault.verb()
         ended = (one for one in all_faults() if one.ended_by.partition(" {")[0] == ending)
-        return next(ended, Fail)  # a peer that is to be forgotten
+        return next(ended, Fail)  # FORGET ends no fault, but needs a crashed peer.
     return None
 
 
 def randomized_fault(fault: Fault, randbelow: RandBelow, at: GenerationContext) -> Fault:
-    """Return a fault with the same parameters as `fault`, random values, and an end in time."""
+    """Return a copy of `fault` that starts at `at.tick` and has random parameter values.
+
+    Parameters that have their default value are kept, except `until`, which is always drawn.
+    """
     values = {
         field.name: random_value(field.kind, randbelow, at)
         for field in fault.parameters()
@@ -166,18 +177,26 @@ def randomized_fault(fault: Fault, randbelow: RandBelow, at: GenerationContext) 
 
 # --- random schedules -----------------------------------------------------------------------------
 
-#: Operations of clients, weighted by repetition.
+#: Kinds of client operations, repeated to weight the random choice.
 _OPERATIONS: Sequence[type[ClientOperation]] = (
     *(Create,) * 4, *(Read,) * 7, *(Update,) * 6, *(Delete,) * 2,
 )  # fmt: skip
 
 
 class RandomSchedules(msgspec.Struct, frozen=True):
-    """Random faults of one class after the other, with `operations` of contending clients.
+    """A plan whose schedules add random faults and competing clients to `scenario`.
 
-    They are added to `scenario`.  Faults and writes end early enough for everything to recover
-    before the run ends; reads continue.  The aimed classes also vary the group, see `_vary_group`.
-    Raises `ScenarioError` for an unknown class or an impossible number.
+    Faults and writes end early enough for the peers to recover before the run ends, while reads
+    continue. Some fault classes also vary the number of peers and replicas.
+
+    Attributes:
+        seed: The seed from which all schedules are generated.
+        faults: The fault classes, which are used in rotation.
+        operations: The maximum number of client operations in a schedule.
+        count: The number of schedules, or None for no limit.
+
+    Raises:
+        ScenarioError: If a fault class is unknown or `operations` is invalid.
     """
 
     scenario: Scenario
@@ -188,13 +207,16 @@ class RandomSchedules(msgspec.Struct, frozen=True):
 
     def __post_init__(self) -> None:
         msgspec.structs.force_setattr(self, "faults", _read_classes(self.faults))
-        if self.operations != inf:  # infinity stays, and is refused
+        if self.operations != inf:  # Infinity is not converted, so it is rejected below.
             msgspec.structs.force_setattr(self, "operations", _as_whole(self.operations))
         operations = _read_from_zero("operations", self.operations)
         msgspec.structs.force_setattr(self, "operations", operations)
 
     def schedule(self, number: int) -> Schedule:
-        """Return schedule `number`, which is also the seed of its run."""
+        """Return schedule `number`, which uses `number` as the seed of its run.
+
+        A swarm schedule has to be simulated to determine its actions, which takes longer.
+        """
         drawn = self.draw(number)
         if isinstance(drawn, Schedule):
             return drawn
@@ -204,7 +226,7 @@ class RandomSchedules(msgspec.Struct, frozen=True):
         return Schedule(drawn.played, number, SWARM)
 
     def draw(self, number: int) -> Schedule | Swarm:
-        """Return schedule `number`, or the swarm that makes it when it is played."""
+        """Return schedule `number`, or a `Swarm` that will generate the schedule as it runs."""
         randbelow = RandomStream(self.seed, f"schedule {number}").randbelow
         profile = profile_of(self.scenario)
         if not (own := profile.own_classes()):
@@ -235,7 +257,8 @@ class RandomSchedules(msgspec.Struct, frozen=True):
             _vary_group(self.scenario, faults, randbelow) if faults in AIMED else self.scenario
         )
         if is_limited and has_only_demo_lines(scenario):
-            scenario = _without_crashes(scenario)  # They would use up the limit.
+            # The demo's crashes would use up the limit on lost state.
+            scenario = _without_crashes(scenario)
         first = min(settle_tick(scenario), scenario.ticks // 2)
         calm = max(
             scenario.ticks - recovery_limits(scenario).write - 5, (first + scenario.ticks) // 2
@@ -271,9 +294,10 @@ class RandomSchedules(msgspec.Struct, frozen=True):
         return Schedule(scenario.with_actions(actions), number, faults)
 
     def _limits_lost_state(self, number: int) -> bool:
-        """Return whether this schedule keeps its crashes so few that consistency is checked.
+        """Return whether this schedule should crash so few peers that consistency stays checked.
 
-        Some do not, because all other properties have to hold after any number of crashes.
+        Some schedules have no limit, because the other properties must survive any number of
+        crashes.
         """
         if not profile_of(self.scenario).may_limit_lost_state():
             return False
@@ -282,7 +306,10 @@ class RandomSchedules(msgspec.Struct, frozen=True):
 
 @lru_cache(maxsize=256)
 def _ruled_out_by(faults: str, assumed: Assumptions) -> str:
-    """Return an assumption that rules out a class, if each of its faults is; else nothing."""
+    """If every fault of the class `faults` is forbidden, name an assumption that forbids one.
+
+    Otherwise return "".
+    """
     if not assumed.declared or faults in (*AIMED, REBOOT, SWARM):
         return ""
     names = [ruled_out_by(one, assumed) for one in examples(faults)]
@@ -297,9 +324,9 @@ def _without_crashes(scenario: Scenario) -> Scenario:
 
 
 def _rotation(scenario: Scenario, classes: Sequence[str]) -> Sequence[str]:
-    """Return the order in which classes take turns by default.
+    """Return the default rotation of fault classes, in which `SWARM` is repeated many times.
 
-    In users' nodes `SWARM` finds most, except for what needs peers to join and leave.
+    The swarm finds most bugs in users' nodes, except those that need peers to join and leave.
     """
     if SWARM not in classes:
         return classes
@@ -310,9 +337,10 @@ def _rotation(scenario: Scenario, classes: Sequence[str]) -> Sequence[str]:
 
 
 def _vary_group(scenario: Scenario, faults: str, randbelow: RandBelow) -> Scenario:
-    """Return `scenario` with fewer peers and, unless it sets them or quorums, 1 to 5 replicas.
+    """Return `scenario` with a random group size, no larger than before, and 1 to 5 replicas.
 
-    A scenario with actions stays as it is: they were written for its group.
+    Replicas are kept if the scenario sets them or a quorum. The class "haste" also gets a short
+    timeout. A scenario with actions is returned unchanged, because they were written for its group.
     """
     has_actions = scenario.timeline or scenario.has_course_schedule
     if has_actions or not profile_of(scenario).runs_in_any_group:
@@ -327,7 +355,7 @@ def _vary_group(scenario: Scenario, faults: str, randbelow: RandBelow) -> Scenar
 
 
 def _keys(scenario: Scenario, seed: int, randbelow: RandBelow) -> Sequence[str]:
-    """Return the few keys that clients care for, some of them those of the scenario."""
+    """Choose one to four keys for the clients. About half come from the scenario, if it has any."""
     known = [*course_timeline(scenario, seed), *scenario.timeline]
     scenario_keys = [*dict.fromkeys(one.key for one in known if isinstance(one, ClientOperation))]
     return [
@@ -339,7 +367,10 @@ def _keys(scenario: Scenario, seed: int, randbelow: RandBelow) -> Sequence[str]:
 
 
 def _disturbances(faults: str, randbelow: RandBelow, at: GenerationContext) -> Iterator[Action]:
-    """Yield up to three faults, one after the other, or of all kinds up to five at a time."""
+    """Yield up to three consecutive faults of the class `faults`, each with any prerequisite.
+
+    The class `MIXED` gets up to five faults, which may overlap.
+    """
     known, now, peers = examples(faults), at.tick, at.peers
     for _ in range(1 + randbelow(5 if faults == MIXED else 3) if known else 0):
         now += randbelow(20)
@@ -366,10 +397,10 @@ def _clients(
     scenario: Scenario,
     disturbances: Sequence[Action],
 ) -> Iterator[Action]:
-    """Yield operations in bursts on one key, each client with a coordinator of its own.
+    """Yield `count` client operations: a create for each key, then bursts that each use one key.
 
-    Most bursts come when something changes, and some clients use peers that a fault affects.  A
-    client whose coordinator is down gets no answer and uses no other one.
+    Most bursts come near the start or end of one of the `disturbances`, and some coordinators are
+    peers that these faults affect. An operation whose coordinator is down is not retried elsewhere.
     """
     befallen = [peer for fault in disturbances for peer in fault.peers if peer <= at.peers]
     changes = [tick for fault in disturbances for tick in _changes(fault, scenario)]
@@ -398,20 +429,25 @@ def _clients(
 
 
 def _changes(fault: Action, scenario: Scenario) -> Iterator[int]:
-    """Yield the ticks in which a fault changes something: it begins, is over, or is noticed."""
+    """Yield the tick at which `fault` begins, and the tick at which it ends or is detected."""
     yield fault.tick
-    noticed = fault.tick + scenario.t_cleanup + 5  # a crashed peer has been removed by then
+    noticed = fault.tick + scenario.t_cleanup + 5  # A crashed peer has been removed by then.
     yield getattr(fault, "until", None) or noticed
 
 
-# --- every one ------------------------------------------------------------------------------------
+# --- exhaustive schedules -------------------------------------------------------------------------
 
 
 class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
-    """One fault on each peer of a scenario at each tick from `first` to `last`.
+    """A plan that tries one fault on every peer of `scenario`, at every tick in a range.
 
-    fault: an example, such as `FAIL`, `RESTART 3 KEEP` or `CUT BETWEEN 3 AND OTHERS`.
-    lasting: ticks until a lasting fault ends, or between a fault and its prerequisite.
+    Attributes:
+        fault: An example of the fault, such as `FAIL`, `RESTART 3 KEEP` or
+            `CUT BETWEEN 3 AND OTHERS`.
+        first: The first tick to try.
+        last: The last tick to try, or None for the end of the scenario.
+        lasting: The duration of a lasting fault, in ticks. For a fault with a prerequisite, such as
+            a restart after a crash, it is the time between the two.
     """
 
     scenario: Scenario
@@ -433,12 +469,12 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
             check_whole("last", self.last, self.first)
         if prerequisite_fault(fault):
             check_whole("lasting", self.lasting, 0)
-        elif "until" in vars(fault):  # a fault that ends at once would let all schedules pass
+        elif "until" in vars(fault):  # With a duration of 0, every schedule would pass.
             check_whole("lasting", self.lasting, 1)
 
     @cached_property
     def _befalling(self) -> Sequence[Fault]:
-        """The fault as it affects each peer, or each pair of them."""
+        """The distinct faults that result from substituting all peers into the example."""
         one = example(self.fault)
         named = [*dict.fromkeys(one.peers)]
         # These faults name only the peer that they stop or start.
@@ -456,11 +492,11 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
 
     @property
     def count(self) -> int:
-        """How many schedules there are."""
+        """The number of schedules: one for each combination of tick and affected peers."""
         return len(self._befalling) * (self._last - self.first + 1)
 
     def schedule(self, number: int) -> Schedule:
-        """Return schedule `number`: by tick, then by peer."""
+        """Return schedule `number`. Schedules are ordered by tick, and then by peer."""
         later, which = divmod(number, len(self._befalling))
         tick, fault = self.first + later, self._befalling[which]
         over = tick + self.lasting
@@ -477,9 +513,10 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
 
 
 def allowing(scenario: Scenario, allow: Names | None) -> Scenario:
-    """Return `scenario` with just these assumptions of its node dropped; None: as it is.
+    """Return `scenario` with the node's assumptions named in `allow` dropped.
 
-    Raises `ScenarioError` for one that the node does not declare.
+    `allow` replaces the scenario's own `ALLOW` setting, unless it is None. Raises `ScenarioError`
+    if it names an assumption that the node does not declare.
     """
     if allow is None:
         return scenario
@@ -493,7 +530,10 @@ def allowing(scenario: Scenario, allow: Names | None) -> Scenario:
 
 
 def check_assumptions(plan: SchedulePlan) -> None:
-    """Raise `ScenarioError` if the assumptions of its peers rule out all that `plan` would try."""
+    """Raise `ScenarioError` if the peers' assumptions forbid the group or the faults of `plan`.
+
+    The default fault classes are not checked, because they adapt to the assumptions.
+    """
     if not isinstance(plan, RandomSchedules | ExhaustiveSchedules):
         return
     scenario, assumed = plan.scenario, plan.scenario.assumptions
@@ -517,11 +557,14 @@ def check_assumptions(plan: SchedulePlan) -> None:
 
 
 def _check_step_crashes(plan: RandomSchedules | ExhaustiveSchedules) -> None:
-    """Refuse to try crashes within a step that can never strike: all schedules would pass."""
+    """Raise `ScenarioError` if `plan` asks for a crash within a step that can never take effect.
+
+    Every schedule would pass, which would be misleading.
+    """
     peers = plan.scenario.validator()
     if isinstance(plan, ExhaustiveSchedules):
         faults, kinds = [example(plan.fault)], peers.message_kinds
-    else:  # their kinds are drawn
+    else:  # The message kinds are drawn at random later, so they need no check.
         named = (name for name in plan.faults if name not in _NAMED_CLASSES)
         faults, kinds = [one for name in named for one in examples(name)], None
     for fault in faults:
@@ -530,5 +573,5 @@ def _check_step_crashes(plan: RandomSchedules | ExhaustiveSchedules) -> None:
 
 
 def quiet_scenario() -> Scenario:
-    """Return a scenario without any action, where a search starts by default."""
+    """Return the default scenario of a search: 10 peers, 200 ticks and no actions."""
     return parse_scenario(QUIET_CONF, "hunt")

@@ -1,4 +1,9 @@
-"""The failure search: runs many schedules and shrinks those that violate a guarantee."""
+"""The main loop of the failure search: run many schedules, and shrink those with a violation.
+
+Schedules run in batches, optionally in worker processes. A violating run is first repeated to
+confirm it, then shrunk step by step, and finally explained. `hunt` yields the findings, and
+`search` yields progress reports.
+"""
 
 import logging
 import os
@@ -56,27 +61,31 @@ from ringscope.time_limit import OutOfTimeError, now, until
 
 T = TypeVar("T")
 
-#: Returns a context manager around each run; see `hunt`.
+#: Returns a context manager in which runs are executed; see `within` in `hunt`.
 RunContext = Callable[[], AbstractContextManager[Any]]
 
-#: Schedules given to a process at a time, and how many such batches are computed ahead:
-#: few, since shrinking waits behind them.
+#: The number of schedules in a batch, and the number of batches that are submitted in advance. Both
+#: are small, because shrinking has to wait for the queued batches.
 BATCH = 8
 AHEAD = 4 * (os.cpu_count() or 1)
-#: How many violations of one property by one class of faults are shrunk.
+#: The maximum number of violations that are shrunk for each pair of fault class and property.
 MAX_ALIKE = 3
-#: By so much a search may exceed its time to shrink a violation.
+#: How long a search may exceed its time limit in order to shrink a violation.
 GRACE_SECONDS = 2.0
 
 
 class SearchProgress(msgspec.Struct):
-    """Progress of a search, after `seconds` without those spent on shrinking.
+    """The current state of a search, which `search` updates in place.
 
-    schedules: number tried, by class of faults.
-    broken: numbers of those that violated a guarantee, by class and property.
-    shrinking: whether one of them is being shrunk; it has `lines` left, after so many `variants`.
-    coverage: what they have reached.
-    smallest: while it is `shrinking`, returns the smallest run so far as a finding.
+    Attributes:
+        schedules: The number of schedules tried, by fault class.
+        broken: The numbers of the schedules that violated a guarantee, by (fault class, property).
+        seconds: The time spent so far, not counting shrinking.
+        shrinking: Whether a violating run is being shrunk.
+        lines: The number of actions left in that run.
+        variants: The number of variants of that run that have been tried.
+        coverage: What the schedules have exercised so far.
+        smallest: While shrinking, a function that returns the smallest run so far as a finding.
     """
 
     schedules: Counter[str] = msgspec.field(default_factory=Counter)
@@ -91,7 +100,7 @@ class SearchProgress(msgspec.Struct):
 
 
 class Findings(Generator[Finding, None, None]):
-    """The findings of a search, which goes on whenever the next one is asked for."""
+    """A lazy iterator over the findings of a search, which runs only during iteration."""
 
     def __init__(self, searching: Generator[SearchProgress, None, None]) -> None:
         self._searching, self._tried, self._yielded = searching, SearchProgress(), 0
@@ -99,11 +108,11 @@ class Findings(Generator[Finding, None, None]):
 
     @property
     def coverage(self) -> Coverage:
-        """What the schedules so far have reached, and what not."""
+        """A report on the code, states and properties that the search has exercised so far."""
         return self._tried.coverage
 
     def send(self, value: None) -> Finding:
-        """Return the next finding."""
+        """Continue the search and return the next finding, or raise `StopIteration` at the end."""
         while self._yielded == len(self._tried.findings):
             try:
                 self._tried = next(self._searching)
@@ -113,7 +122,7 @@ class Findings(Generator[Finding, None, None]):
                     logging.getLogger("ringscope").warning(self.coverage.lacking_text)
                 raise
             except KeyboardInterrupt as stop:
-                # A caller that was collecting the findings in a list has lost them.
+                # A caller that runs `list(hunt())` would otherwise lose the findings so far.
                 for finding in self._tried.findings:
                     stop.add_note(f"Found before Ctrl-C:\n{finding.conf}")
                 raise
@@ -121,7 +130,7 @@ class Findings(Generator[Finding, None, None]):
         return self._tried.findings[self._yielded - 1]
 
     def throw(self, *error: Any) -> Finding:
-        """End the search with an exception, as `close` does."""
+        """Raise an exception inside the search to end it. `close` calls this method."""
         self._yielded = len(self._tried.findings)
         self._searching.throw(*error)
         return next(self)
@@ -138,23 +147,34 @@ def hunt(
     executor: Executor | None = None,
     within: RunContext = nullcontext,
 ) -> Findings:
-    """Search for runs that violate a guarantee, and yield each after shrinking it.
+    r"""Search for runs that violate a guarantee, and yield each one after shrinking it.
 
-    plan: the schedules to run: `RandomSchedules` (the default, from a quiet scenario) or
-    `ExhaustiveSchedules`.  The search starts with schedule `first` and ends after `findings`,
-    `schedules` or `seconds`, whichever comes first.  A run that is being shrunk when the time is
-    over is yielded as it is.  The first schedule is always finished.
-    promise: names of properties that must hold whatever happens, in addition to the guarantees in
-    `ringscope.hunting.guarantees`.  A violation of the same kind as an earlier one is not yielded.
-    executor: any of `concurrent.futures`; without one this process does the work, with the same
-    findings.
-    within: returns a context manager around each run, for example one that plants a bug; worker
-    processes must be able to import it.
-    Afterwards the `coverage` of the result tells what the search has reached and checked.  If its
-    `lacking` names a property, the search has not passed, and a warning is logged.
-    After Ctrl-C during shrinking, the smallest run so far is yielded before `KeyboardInterrupt`.
-    Raises `ScenarioError` for an unknown name or an impossible number, and for a user's node that
-    does not play the same run twice.
+    The search ends at the first limit that it reaches: `findings`, `schedules` or `seconds`. A
+    violation of the same kind as an earlier finding is not yielded. If time runs out during
+    shrinking, the smallest run so far is yielded. The same happens on Ctrl-C, before
+    `KeyboardInterrupt` is raised.
+
+    Args:
+        plan: The schedules to run, usually `RandomSchedules` or `ExhaustiveSchedules`. The default
+            is random schedules for the built-in store.
+        findings: The number of findings after which to stop.
+        schedules: The maximum number of schedules, or None for no limit.
+        seconds: The time limit, or None. The first schedule is always finished.
+        first: The number of the first schedule.
+        promise: The names of properties that must hold whatever happens, in addition to the
+            guarantees in `ringscope.hunting.guarantees`.
+        executor: Any `concurrent.futures` executor, or None to work in this process. The findings
+            are the same either way.
+        within: Returns a context manager in which runs are executed, for example to plant a bug.
+            Worker processes must be able to import it.
+
+    Returns:
+        An iterator over the findings. Its `coverage` shows what the search has reached and checked.
+        If `coverage.lacking` names a property, the search has not passed, and a warning is logged.
+
+    Raises:
+        ScenarioError: If a name is unknown, a number is invalid, or a user's node is not
+            deterministic.
 
     Examples:
         >>> from ringscope.hunting import RandomSchedules, hunt, quiet_scenario
@@ -176,9 +196,9 @@ def search(
     executor: Executor | None = None,
     within: RunContext = nullcontext,
 ) -> Generator[SearchProgress, None, None]:
-    """Like `hunt`, but yield the progress repeatedly.
+    """Run a failure search, and yield its progress after each batch and each shrinking step.
 
-    findings: with 0, violations are only counted.
+    The arguments are those of `hunt`. With `findings=0`, violations are counted but not shrunk.
     """
     findings = _as_whole(inf if findings is None else findings)
     check_whole("findings", findings, 0)
@@ -198,9 +218,9 @@ def search(
 
 @contextmanager
 def preparing(seconds: float | None) -> Iterator[Callable[[], float | None]]:
-    """Return a context for work before the first schedule, which counts towards `seconds`.
+    """Time the preparation of a search, so that it counts towards the limit of `seconds`.
 
-    Its function returns the seconds that are left.
+    The context yields a function that returns the remaining seconds, or None if there is no limit.
     """
     deadline = _deadline_after(seconds)
     yield lambda: None if seconds is None else max(0.0, deadline - now())
@@ -214,14 +234,22 @@ def _deadline_after(seconds: float | None) -> float:
 
 
 def _sample(plan: SchedulePlan, first: int) -> Scenario:
-    """Return a scenario of `plan`; to make a schedule, the swarm has to play it."""
+    """Return a representative scenario of `plan`, normally that of schedule `first`.
+
+    For slow peers we use the base scenario, because generating a swarm schedule takes a whole run.
+    """
     if isinstance(plan, RandomSchedules) and profile_of(plan.scenario).run_cost > 1:
         return plan.scenario
     return plan.schedule(first).scenario
 
 
 class _Job(NamedTuple):
-    """What each task of a search knows; `deadline`: as for `until`."""
+    """The settings of a search that are passed to each of its worker tasks.
+
+    Attributes:
+        sample: A representative scenario, which determines the kind of peer.
+        deadline: The time at which the search ends, on the clock of `time_limit.now`.
+    """
 
     plan: SchedulePlan
     sample: Scenario
@@ -232,12 +260,12 @@ class _Job(NamedTuple):
 
     @property
     def judge(self) -> FindViolation:
-        """Judges the variants of a run."""
+        """The function that runs a variant during shrinking and returns its violation."""
         return partial(find_violation, promise=self.promise, is_lean=True)
 
     @contextmanager
     def playing(self, grace: float = GRACE_SECONDS) -> Iterator[None]:
-        """Return the context for the runs of a finding."""
+        """Set up the runs that shrink or explain a finding, with `grace` seconds of extra time."""
         with until(self.deadline + grace), exclusively(self.sample.code), self.within():
             yield
 
@@ -245,7 +273,10 @@ class _Job(NamedTuple):
 def _searching(
     job: _Job, findings: int, end: int | None, seconds: float, executor: Executor | None
 ) -> Generator[SearchProgress, None, None]:
-    """Do the work of `search`, which is no generator so that it refuses bad arguments at once."""
+    """Run the main loop of `search`.
+
+    This is a separate generator, so that `search` can reject bad arguments as soon as it is called.
+    """
     begun, shrinking, tried, reached = now(), 0.0, SearchProgress(), Reached()
     job = job._replace(deadline=begun + seconds)
     kinds: set[object] = set()
@@ -253,7 +284,7 @@ def _searching(
         if difference := find_nondeterminism(job.sample):
             raise ScenarioError(difference)
         job = job._replace(within=partial(_silently, job.within))
-    # After the deadline the batches that have begun are still awaited: they may have violations.
+    # Batches that started before the deadline are still awaited, since they may contain violations.
     batches = map_parallel(partial(_run_batch, job), _batches(job, end), executor, max_ahead=AHEAD)
     with closing(batches):
         for batch in batches:
@@ -284,10 +315,13 @@ def _searching(
 
 
 def _count(job: _Job, batch: "_Batch", tried: SearchProgress, reached: Reached) -> list[Violated]:
-    """Add a batch to what has been `tried`; return its violations of which few are alike."""
+    """Add `batch` to the progress and the coverage, and return the violations worth shrinking.
+
+    A violation is skipped if its fault class has already violated the same property several times.
+    """
     if not batch.faults:
         return []
-    # The deadline leaves gaps between the batches.
+    # The deadline can cut a batch short, so we renumber the states to close the gap.
     gap, states = batch.first - job.first - tried.schedules.total(), batch.reached.states
     states.update({state: number - gap for state, number in states.items()})
     tried.schedules.update(batch.faults)
@@ -298,14 +332,14 @@ def _count(job: _Job, batch: "_Batch", tried: SearchProgress, reached: Reached) 
     for violated in batch.broken:
         alike = tried.broken.setdefault((violated.faults, violated.broken.property), [])
         alike.append(violated.number)
-        # The swarm is most of a search, so it stands for several classes.
+        # The swarm makes up most schedules, so it gets the allowance of three classes.
         if len(alike) <= MAX_ALIKE * (3 if violated.faults == SWARM else 1):
             rare.append(violated)
     return rare
 
 
 def _kind_of(finding: Finding) -> object:
-    """Return what findings share that would tell the user nothing new."""
+    """Return a key that is equal for findings that are duplicates of each other."""
     if not finding.is_repeatable:
         return violation_kind(finding.broken)
     verbs = [one.verb() for one in parse_scenario(finding.conf, "finding").timeline]
@@ -315,7 +349,11 @@ def _kind_of(finding: Finding) -> object:
 def _examine(
     job: _Job, violated: Violated, tried: SearchProgress, executor: Executor | None
 ) -> Generator[SearchProgress, None, Finding]:
-    """Shrink a violation, and return its finding, whatever goes wrong on the way."""
+    """Shrink a violation while yielding progress, and return its finding.
+
+    If shrinking fails or runs out of time, the finding contains the smallest run so far. On Ctrl-C,
+    that finding is added to the progress and yielded before the exception is raised again.
+    """
     small = ShrinkState(violated.scenario, violated.seed, violated.broken, job.judge)
     try:
         for small in _shrinking(job, small, violated, executor):  # noqa: B020
@@ -323,12 +361,14 @@ def _examine(
             tried.smallest = partial(_cut_short, job, violated, small)
             yield tried
         finding = _call(executor, _finish, job, violated, small)
-        # In this process a node's sets of texts have another order than in the worker.
+        # Sets of strings are ordered differently here than in the worker, so this reveals code that
+        # depends on their order.
         if executor and profile_of(job.sample).is_unknown_code:
             with suppress(OutOfTimeError):
                 _check_repeats(job, _shrunk(violated, small), "in another process")
     except KeyboardInterrupt:
-        tried.findings.append(_cut_short(job, violated, small))  # the workers are busy
+        # We do this in the current process, because the workers are busy.
+        tried.findings.append(_cut_short(job, violated, small))
         yield tried
         raise
     except OutOfTimeError:
@@ -336,7 +376,7 @@ def _examine(
     except _NotRepeatedError as error:
         run, caveat = error.args
         return replace(_unexplained(run, caveat), is_repeatable=False)
-    except ScenarioError as error:  # such as of a program that differs from its tape
+    except ScenarioError as error:  # For example, a program behaved differently from its recording.
         return _unexplained(_shrunk(violated, small), f"{CUT_SHORT} The reason: {error}")
     return finding
 
@@ -360,7 +400,7 @@ def _shrunk(violated: Violated, small: ShrinkState) -> Violated:
 
 
 def _unexplained(run: Violated, caveat: str) -> Finding:
-    """Return a finding for which nothing is played."""
+    """Return a finding with `caveat` in place of an explanation, without running anything."""
     return make_finding(run.scenario, run.seed, run.broken, run.number, run.faults, (), caveat)
 
 
@@ -370,7 +410,10 @@ def _call(executor: Executor | None, work: Callable[..., T], *arguments: object)
 
 
 def _batches(job: _Job, end: int | None) -> Iterator[range]:
-    """Yield the numbers of the schedules before `end`, while there is time; None: without end."""
+    """Yield batches of schedule numbers until `end` or the deadline, but always the first batch.
+
+    If `end` is None, only the deadline applies.
+    """
     size = max(1, BATCH // profile_of(job.sample).run_cost)
     starts = count(job.first, size) if end is None else range(job.first, end, size)
     for start in takewhile(lambda start: start == job.first or now() < job.deadline, starts):
@@ -381,9 +424,13 @@ def _batches(job: _Job, end: int | None) -> Iterator[range]:
 
 
 class _Batch(NamedTuple):
-    """Classes of the schedules from `first` on, those with a violation, and what they have reached.
+    """The results of running consecutive schedules, starting with number `first`.
 
-    error: what has ended the batch, and ends the search.
+    Attributes:
+        faults: The fault class of each schedule that was completed.
+        broken: The runs that violated a guarantee.
+        reached: The coverage of the runs.
+        error: The error that ended the batch early, if any. It also ends the search.
     """
 
     first: int
@@ -394,11 +441,11 @@ class _Batch(NamedTuple):
 
 
 class _NotRepeatedError(Exception):
-    """Its arguments are the run to report, and the sentences on it."""
+    """Raised if a violation does not recur. Its `args` are the run to report and an explanation."""
 
 
 def _run_batch(job: _Job, numbers: range) -> _Batch:
-    """Run the schedules with these `numbers`, as far as there is time."""
+    """Run the schedules with these `numbers`, stopping early at the deadline or on an error."""
     plan, faults, found, reached = job.plan, list[str](), list[Violated](), Reached()
     batch = _Batch(numbers[0], faults, found, reached)
     with profile_of(job.sample).probing(), job.within(), suppress(OutOfTimeError):
@@ -420,7 +467,7 @@ def _run_batch(job: _Job, numbers: range) -> _Batch:
 
 
 def _shrink_step(job: _Job, small: ShrinkState) -> ShrinkState:
-    # What the step has achieved is kept; the next task finds that the time is over.
+    # On a timeout we keep the partial result. The next task then raises `OutOfTimeError`.
     with job.playing(), suppress(OutOfTimeError):
         small.take_step()
     return small
@@ -453,9 +500,11 @@ def _finish(job: _Job, violated: Violated, small: ShrinkState) -> Finding:
 
 
 def _check_repeats(job: _Job, run: Violated, how: str, instead: Violated | None = None) -> None:
-    """Raise `_NotRepeatedError` unless a run that is played in full shows its violation.
+    """Repeat `run` without shortcuts, and raise `_NotRepeatedError` if its violation differs.
 
-    how: it is played, in words.  instead: the run to report then.
+    Args:
+        how: Words for the error message that describe the repetition, such as "again".
+        instead: The run to report in the error, if that is not `run`.
     """
     with job.playing():
         again = find_violation(run.scenario, run.seed, job.promise)
@@ -476,8 +525,9 @@ def _check_repeats(job: _Job, run: Violated, how: str, instead: Violated | None 
 
 @contextmanager
 def _silently(within: RunContext) -> Iterator[None]:
-    """Drop what a node prints; thousands of runs would bury the findings."""
-    # Threads share one stdout, and would restore each other's.
+    """Enter `within()` and discard stdout, so that the nodes' prints do not bury the findings."""
+    # If stdout is None, another thread is in this block. Redirecting again could leave it None
+    # permanently.
     is_first = sys.stdout is not None
     with within(), redirect_stdout(None) if is_first else nullcontext():
         yield

@@ -1,7 +1,8 @@
-"""Shrinks a run that violates a guarantee until nothing can be left out of its scenario.
+"""Shrink a run that violates a guarantee to a small scenario with the same violation.
 
-Each step proposes something simpler: a line less, a shorter fault, a smaller group.  It is kept if
-the run still violates the same guarantee.
+Each step proposes simpler variants, such as fewer lines, a shorter fault or a smaller group. A
+variant is kept if it still has the same kind of violation. The steps are repeated in rounds, until
+a round changes nothing or the budget of runs is used up.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
@@ -43,28 +44,33 @@ from ringscope.simulation.inputs import RunInputs
 #: Returns the violation of a run of a scenario with a seed, or None.
 FindViolation = Callable[[Scenario, int], Violation | None]
 
-#: Runs spent on shrinking one finding, after which no new round begins, and at most.
+#: The budget for one finding: no new round starts after `ENOUGH_RUNS`, and no run after
+#: `MOST_RUNS`.
 ENOUGH_RUNS, MOST_RUNS = 400, 1500
-#: By how many lines a finding may grow if they name single messages in place of chances.
+#: How many lines a finding may gain when a random message fault is replaced by specific ones.
 MORE_LINES = 4
-#: With fewer peers even sound code may never answer, and that would take the place of the bug.
+#: The smallest group for a "never answered" violation. With fewer peers, even correct code may
+#: never answer, and that would replace the real bug.
 WORKING_GROUP = 3
-#: Seeds that are tried for a user's node, in place of the one that showed a violation.
+#: The seeds that are tried for a user's node, in search of a shorter run.
 OTHER_SEEDS = range(1, 31)
-#: What keys are called in the end: the first that is as good as the key that was drawn.
+#: Readable key names. Each key gets the first name with which the violation remains.
 WORDS = (
     "coffee", "tea", "milk", "sugar", "honey", "lemon", "cocoa", "bread", "butter", "salt",
     "pepper", "apple", "pear", "plum", "cherry", "olive", "onion", "rice", "corn", "bean",
     "mint", "ginger", "garlic", "carrot", "cheese", "cream", "cake", "soup", "fig", "lime",
 )  # fmt: skip
-#: What is written to a key, in this order.
+#: Readable values. The first tuple that has enough words for all writes is used.
 VALUES = ("old", "new"), ("first", "second", "third", "fourth", "fifth", "sixth")
 
 
 class ShrinkState:
-    """The smallest run so far with the same violation as the first one.
+    """The smallest run found so far that has the same kind of violation as the original run.
 
-    runs: how many variants have been played; steps: those still to take, each a task of its own.
+    Attributes:
+        broken: The violation of that run.
+        runs: The number of variants that have been run.
+        steps: The remaining shrinking steps. Each can be executed as a separate worker task.
     """
 
     def __init__(
@@ -74,28 +80,32 @@ class ShrinkState:
         self.runs = 0
         self._judge = judge
         self.steps: list[Callable[[ShrinkState], None]] = [_begin]
-        # Each round of steps proposes many variants again.
+        # We cache the results, because each round proposes many of the same variants.
         self._judged: dict[tuple[str, int], Violation | None] = {}
 
     def take_step(self) -> None:
-        """Take the next step."""
+        """Remove the next shrinking step from `steps` and execute it."""
         self.steps.pop(0)(self)
 
     def cut_short(self) -> "ShrinkState":
-        """Return the smallest run so far, in the form that a finding needs, with no step left."""
-        small = copy(self)  # a thread may still be taking a step
-        small.steps, small._judged = [], {}  # the shrinking may go on as if nobody had looked
+        """Return a copy with no remaining steps, ready to be reported as a finding.
+
+        The scenario is normalised, which may take one more run. This object is not changed.
+        """
+        small = copy(self)  # Another thread may still be taking a step.
+        # The copy gets its own cache, so that it cannot affect further shrinking.
+        small.steps, small._judged = [], {}
         small.try_change()
         return small
 
     @property
     def spent(self) -> int:
-        """Its `runs`, weighted by what one costs."""
+        """The budget used so far: the number of runs, times the relative cost of one run."""
         return self.runs * profile_of(self.scenario).run_cost
 
     @property
     def actions(self) -> Sequence[Action]:
-        """The lines of its timeline, by tick."""
+        """The timeline of the smallest scenario so far, sorted by tick."""
         return self.scenario.timeline
 
     def try_change(
@@ -104,7 +114,16 @@ class ShrinkState:
         seed: int | None = None,
         rules: Mapping[str, object] = MappingProxyType({}),
     ) -> bool:
-        """Run a variant, and keep it if it has the same violation; return whether it has."""
+        """Run a variant, and adopt it if it has the same kind of violation.
+
+        Returns whether the variant was adopted. It is rejected without a run if it is invalid or
+        unchanged, or if the budget is used up.
+
+        Args:
+            actions: The new timeline, or None to keep the current one.
+            seed: The new seed, or None to keep the current one.
+            rules: New values for settings, by the field names of `ScenarioSettings`.
+        """
         if self.spent >= MOST_RUNS:
             return False
         seed = self.seed if seed is None else seed
@@ -127,13 +146,16 @@ class ShrinkState:
         if broken is None or violation_kind(broken) != violation_kind(self.broken):
             return False
         if find_errors(scenario.text, scenario.name):
-            return False  # a line names a peer whose JOIN is gone
+            return False  # For example, a line names a peer whose JOIN was removed.
         self.scenario, self.seed, self.broken = scenario, seed, broken
         return True
 
 
 def _scenario(old: Scenario, rules: Mapping[str, object], actions: Iterable[Action]) -> Scenario:
-    """Return a scenario with these `actions` and the settings of `old`, some of them replaced."""
+    """Build a scenario from `actions` and the settings of `old`, overridden by `rules`.
+
+    Comments, the seed and settings with default values are left out of its text.
+    """
     said = {one.name: getattr(old, one.name) for one in fields(ScenarioSettings)} | {**rules}
     names = {key.field: key.name for key in SETTINGS.values()}
     usual = {one.name: one.default for one in fields(ScenarioSettings)}
@@ -141,7 +163,7 @@ def _scenario(old: Scenario, rules: Mapping[str, object], actions: Iterable[Acti
     if not old.capabilities.needs_protocol:
         usual["membership"] = "NODE"
     chosen = {names[name]: one for name, one in said.items() if one != usual[name]}
-    # The lines for a node's constants stay as they are: it may be right only with these.
+    # A node's constants are kept unchanged, because it may be correct only with these values.
     lines = {name: one for name, one in chosen.items() if name not in old.capabilities.constants}
     lines |= dict(old.constants)
     text = "".join(f"{name}: {word_of(one)}\n" for name, one in lines.items() if name != "SEED")
@@ -149,7 +171,7 @@ def _scenario(old: Scenario, rules: Mapping[str, object], actions: Iterable[Acti
 
 
 def shrink(scenario: Scenario, seed: int, broken: Violation, judge: FindViolation) -> ShrinkState:
-    """Return the smallest run found that breaks the same property."""
+    """Run all shrinking steps, and return the smallest run with the same kind of violation."""
     small = ShrinkState(scenario, seed, broken, judge)
     while small.steps:
         small.take_step()
@@ -160,7 +182,7 @@ def shrink(scenario: Scenario, seed: int, broken: Violation, judge: FindViolatio
 
 
 def _begin(small: ShrinkState) -> None:
-    """Drop the comments, and spell out what the course's driver and random faults have done."""
+    """Drop the comments, replace random actions by what they did, and queue the other steps."""
     small.try_change([*small.actions])
     none = {"crud_test": None, "single_failure": None}
     small.try_change(_as_it_happened(small.scenario, small.seed), rules=none)
@@ -171,7 +193,10 @@ def _begin(small: ShrinkState) -> None:
 
 
 def _round(small: ShrinkState, before: str) -> None:
-    """Plan all steps once more, unless the last round has left the text as it was `before`."""
+    """Queue another round of steps, if the scenario's text differs from `before`.
+
+    Nothing is queued once `ENOUGH_RUNS` have been spent.
+    """
     if before != small.scenario.text and small.spent < ENOUGH_RUNS:
         small.steps[:0] = [
             _end_sooner, _leave_out, _finish_steps, _reduce_effects, _simplify_clients, _cut_links,
@@ -181,10 +206,13 @@ def _round(small: ShrinkState, before: str) -> None:
 
 
 def _as_it_happened(scenario: Scenario, seed: int) -> list[Action]:
-    """Return a timeline that names the peers which were drawn at random."""
+    """Run `scenario`, and return a timeline in which randomly chosen peers are named explicitly.
+
+    The timeline also contains the actions of the course's built-in tests.
+    """
     happened: list[Action] = []
     crashed: set[int] = set()
-    raised: set[tuple[int, int]] = set()  # these crashes need no line
+    raised: set[tuple[int, int]] = set()  # Crashes caused by an exception need no action.
 
     def on_event(event: AnyEvent) -> None:
         tick = event.tick
@@ -232,16 +260,19 @@ class _Callback:
 
 
 def _end_sooner(small: ShrinkState) -> None:
-    """End the run right after the violation, and what lasts longer with it."""
+    """Try to end the run right after the violation, or else when the last fault ends."""
     ticks = small.broken.tick + 1
     if not _try_until(small, ticks, small.actions, small.seed):
-        # A fault with another end makes other random draws.
+        # Changing the end of a fault changes its random draws, so try again with the ends intact.
         ends = (getattr(one, "until", None) or 0 for one in small.actions)
         _try_until(small, max([ticks, *ends]), small.actions, small.seed)
 
 
 def _try_seeds(small: ShrinkState) -> None:
-    """Look for a seed that needs no action, or less time: a node draws its own timeouts."""
+    """Look for a seed with which the violation occurs earlier, or without any actions.
+
+    This helps because the seed also determines the random timeouts of a user's node.
+    """
     before = small.scenario.text
     for seed in OTHER_SEEDS:
         if not (small.actions and _try_until(small, small.broken.tick + 1, [], seed)):
@@ -262,7 +293,7 @@ def _try_until(small: ShrinkState, ticks: int, actions: Sequence[Action], seed: 
 
 
 def _leave_out(small: ShrinkState) -> None:
-    """Leave out as many lines as possible: first whole keys, then ever smaller parts."""
+    """Remove as many actions as possible: first all uses of a key, then ever smaller chunks."""
     for key in dict.fromkeys(one.key for one in small.actions if isinstance(one, ClientOperation)):
         small.try_change([one for one in small.actions if getattr(one, "key", None) != key])
     _leave_out_among(small, lambda action: True)
@@ -271,7 +302,10 @@ def _leave_out(small: ShrinkState) -> None:
 def _leave_out_among(
     small: ShrinkState, may_go: Callable[[Action], bool], hoped: int = 1 << 30
 ) -> None:
-    """Leave out ever smaller parts of these lines; give up if far more than `hoped` are needed."""
+    """Try to remove the actions for which `may_go` is true, in chunks of halving size.
+
+    `hoped` is the number of these actions that may remain. We give up if far more are needed.
+    """
 
     def places() -> list[int]:
         return [place for place, action in enumerate(small.actions) if may_go(action)]
@@ -287,7 +321,7 @@ def _leave_out_among(
 
 
 def _single_out(small: ShrinkState) -> None:
-    """In place of a fault of all messages of a kind, name the single ones that matter."""
+    """Try to replace each random message fault by faults on the few messages that matter."""
     for fault in [one for one in small.actions if isinstance(one, MessageFault)]:
         if fault not in small.actions or "chance" not in vars(fault):
             continue
@@ -300,7 +334,7 @@ def _single_out(small: ShrinkState) -> None:
 
 
 def _singles(small: ShrinkState, fault: MessageFault) -> list[Action]:
-    """Return a fault for each message that `fault` hits, which does the same to it."""
+    """Return one single-message fault for each message that `fault` drops, delays or duplicates."""
     singles: list[Action] = []
     cluster = RunInputs.of(small.scenario, small.seed).cluster(trace=True)
     while not cluster.finished:
@@ -321,7 +355,7 @@ def _singles(small: ShrinkState, fault: MessageFault) -> list[Action]:
 
 
 def _finish_steps(small: ShrinkState) -> None:
-    """In place of a crash within a step, try one before that tick, and one after it."""
+    """Try to replace each crash within a step by an ordinary crash in that tick or the next."""
     for fault in [one for one in small.actions if isinstance(one, StepCrash)]:
         incidents = IncidentTracker()
         RunInputs.of(small.scenario, small.seed).play([incidents])
@@ -332,7 +366,7 @@ def _finish_steps(small: ShrinkState) -> None:
 
 
 def _reduce_effects(small: ShrinkState) -> None:
-    """Reduce the effect of each fault: shorter, rarer, on fewer links."""
+    """Try to weaken each fault, for example by making it shorter, rarer or affect fewer links."""
     place = 0
     while place < len(small.actions):
         action = small.actions[place]
@@ -355,7 +389,7 @@ def _variants(action: Action, scenario: Scenario) -> Iterator[Action]:
 
 
 def _simplify_clients(small: ShrinkState) -> None:
-    """Replace writes by reads, and let clients share coordinators."""
+    """Try to replace each write by a read, and to reuse the coordinators of earlier operations."""
     for place, action in enumerate(small.actions):
         if isinstance(action, ClientOperation):
             read: Action | None = Read(action.tick, action.key, None, action.via)
@@ -370,7 +404,7 @@ def _simplify_clients(small: ShrinkState) -> None:
 
 
 def _cut_links(small: ShrinkState) -> None:
-    """In place of what loses messages here and there, cut just the links where it mattered."""
+    """Try to replace each lossy network fault by one-tick cuts of the links that matter."""
     place = 0
     while place < len(small.actions):
         fault = small.actions[place]
@@ -385,7 +419,7 @@ def _cut_links(small: ShrinkState) -> None:
 
 
 def _cuts(small: ShrinkState, fault: NetworkFault) -> list[Action]:
-    """Return cuts of the store messages that `fault` may have stopped."""
+    """Return one-tick cuts that cover the store messages lost while `fault` was active."""
     lost: dict[tuple[int, int], set[int]] = {}
 
     def on_event(event: AnyEvent) -> None:
@@ -404,26 +438,26 @@ def _cuts(small: ShrinkState, fault: NetworkFault) -> list[Action]:
 
 
 def _replace(small: ShrinkState, place: int, actions: Iterable[Action]) -> bool:
-    """Try these in place of an action."""
+    """Try to replace one action of the timeline by `actions`, and return whether that was kept."""
     return small.try_change([*small.actions[:place], *actions, *small.actions[place + 1 :]])
 
 
 def _assume_more(small: ShrinkState) -> None:
-    """Take up again each dropped assumption that the violation does not need."""
+    """Try to restore each assumption that the scenario drops with `ALLOW`."""
     for name in (small.scenario.allow or "").replace(",", " ").split():
         others = [one for one in (small.scenario.allow or "").split(",") if one != name]
         small.try_change(rules={"allow": ",".join(others) or None})
 
 
 def _drop_settings(small: ShrinkState) -> None:
-    """Remove settings that do not matter, and use the default seed if the violation remains."""
+    """Try to reset the seed and each setting to its default, unless the peers rely on it."""
     quorums = "read_quorum", "write_quorum"
     kept = {"peers", "ticks", "seed", "rules", "allow"}
     kept.update(profile_of(small.scenario).kept_settings(small.broken))
     for rule in fields(ScenarioSettings):
         default = small.scenario.replicas // 2 + 1 if rule.name in quorums else rule.default
         if rule.name not in kept and getattr(small.scenario, rule.name) != default:
-            # Quorums go with the number of replicas, or they might no longer overlap.
+            # Reset the quorums together with the number of replicas, so that they still overlap.
             along = quorums if rule.name == "replicas" else ()
             defaults = {name: getattr(ScenarioSettings, name) for name in along}
             small.try_change(rules={rule.name: default, **defaults})
@@ -433,7 +467,10 @@ def _drop_settings(small: ShrinkState) -> None:
 
 
 def _drop_peers(small: ShrinkState) -> None:
-    """Use the smallest possible group; peers that are named get the lowest free numbers."""
+    """Try smaller groups, smallest first, and renumber the peers that the actions name to fit.
+
+    A smaller ring gives a key other replicas, so we also try a few other names for the first key.
+    """
     if not profile_of(small.scenario).shrinks_group or _rests_on_size(small):
         return
     named = sorted({peer for action in small.actions for peer in action.peers})
@@ -448,7 +485,10 @@ def _drop_peers(small: ShrinkState) -> None:
 
 
 def _rests_on_size(small: ShrinkState) -> bool:
-    """Return whether liveness is due only because the node tolerates so many of just this group."""
+    """Return whether a liveness violation depends on the current group size.
+
+    That is so if a peer stays down, and the node's `tolerates` applies only to this size.
+    """
     crashes = sum(isinstance(one, Fail | StepCrash) for one in small.actions)
     return (
         small.scenario.capabilities.recovery.is_for_one_size
@@ -458,7 +498,10 @@ def _rests_on_size(small: ShrinkState) -> bool:
 
 
 def _drop_bystanders(small: ShrinkState) -> None:
-    """Leave out peers that only the links of faults name; the last peer takes their number."""
+    """Try to remove each peer that appears only in the link lists of network faults.
+
+    The peer with the highest number takes over the number of the removed peer.
+    """
     if _rests_on_size(small):
         return
     for peer in range(small.scenario.peers, 0, -1):
@@ -475,7 +518,7 @@ def _drop_bystanders(small: ShrinkState) -> None:
 
 
 def _without_peer(action: Action, peer: int) -> Action:
-    """Return an action whose links do not name `peer`, unless it is alone on its side."""
+    """Return `action` with `peer` removed from its links, unless that would empty one side."""
     if not (links := vars(action).get("links")):
         return action
     here, there = (
@@ -485,7 +528,7 @@ def _without_peer(action: Action, peer: int) -> Action:
 
 
 def _with_key(actions: Iterable[Action], word: str) -> list[Action]:
-    """Return the same with another name of the first key."""
+    """Return `actions` with the first key that they use renamed to `word` everywhere."""
     actions = [*actions]
     keys = [vars(one)["key"] for one in actions if "key" in vars(one)]
     return [
@@ -495,7 +538,7 @@ def _with_key(actions: Iterable[Action], word: str) -> list[Action]:
 
 
 def _close_gaps(small: ShrinkState) -> None:
-    """Move actions closer together, but not before the group has settled."""
+    """Try to shorten the gaps between actions, without moving any before the group has formed."""
     place = 0
     while place < len(small.actions):
         before = small.actions[place - 1].tick if place else settle_tick(small.scenario)
@@ -511,7 +554,7 @@ def _close_gaps(small: ShrinkState) -> None:
 
 
 def _sooner(action: Action, after: int, ticks: int) -> Action:
-    """Return an action moved by `ticks` if it is after tick `after`."""
+    """Return `action` with its start and end each moved `ticks` earlier if later than `after`."""
     values = {}
     if action.tick > after:
         values["tick"] = action.tick - ticks
@@ -522,7 +565,7 @@ def _sooner(action: Action, after: int, ticks: int) -> Action:
 
 
 def _name(small: ShrinkState) -> None:
-    """Give keys and values names that can be read."""
+    """Try to replace the generated keys and values by readable words."""
     keys = dict.fromkeys(vars(one)["key"] for one in small.actions if "key" in vars(one))
     for key in keys:
         for word in (*WORDS, *(f"tea{number}" for number in range(2, 100))):
@@ -542,5 +585,8 @@ def _name(small: ShrinkState) -> None:
 
 
 def _end_round(small: ShrinkState) -> None:
-    """Let the run end at a round number of ticks, so that the consequences can be seen."""
+    """Try to end the run at a multiple of 10 that is at least 5 ticks after the violation.
+
+    The extra ticks let the user see the consequences.
+    """
     small.try_change(rules={"ticks": -(-(small.broken.tick + 5) // 10) * 10})

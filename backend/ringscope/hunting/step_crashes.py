@@ -1,7 +1,8 @@
-"""Random crash points: the search crashes peers within a step.
+"""Crash peers within a step, for example halfway through a broadcast.
 
-A crash that is drawn beforehand seldom meets a send, let alone the sends of the few peers that the
-last victim has told.  So the search decides at the send, and writes the line for it afterwards.
+A crash that is chosen in advance rarely coincides with a send. It is even less likely to hit one of
+the few peers that received the previous victim's last message. So the search decides during each
+send whether to crash, and adds the matching fault to the scenario afterwards.
 """
 
 from collections import defaultdict
@@ -23,28 +24,35 @@ from ringscope.hunting.values import Dice
 from ringscope.scenario import Scenario
 from ringscope.simulation.cluster import Cluster
 
-#: Percentages of the schedules with such crashes.  Where messages get lost anyway, a broadcast
-#: that is cut short is nothing new, and only the order of sends and writes is at stake.
+#: The percentage of schedules with crashes within a step. If messages may be lost anyway, a partial
+#: broadcast is nothing new, and these crashes only test the order of sends and disk writes.
 _SHARE_IF_RELIABLE, _SHARE_IF_LOSSY = 50, 15
 
 
 def draws_step_crashes(scenario: Scenario, dice: Dice) -> bool:
-    """Return whether a schedule for these peers has crashes within a step."""
+    """Decide at random whether a schedule gets crashes within a step.
+
+    The result is always False if the kind of peer or its assumptions rule them out.
+    """
     assumed = scenario.assumptions
     if not (
         profile_of(scenario).crashes_within_steps and assumed.partial_steps and assumed.crashes != 0
     ):
         return False
     if any(isinstance(one, StepCrash) for one in scenario.timeline):
-        return False  # a peer has one crash point at a time
+        return False  # A peer can have only one crash point at a time.
     return dice.chance(_SHARE_IF_LOSSY if assumed.loss else _SHARE_IF_RELIABLE)
 
 
 class RandomCrashPoint:
-    """The `CrashPoint` of all peers of `cluster`, from `begin` to `end`.
+    """A `CrashPoint` callback that crashes peers at randomly chosen sends.
 
-    kinds: those of their messages.
-    admit: gets the line of a crash and the tick of the restart; returns whether it may happen.
+    It is active for all peers of `cluster` between the calls of `begin` and `end`.
+
+    Args:
+        kinds: The kinds of messages at which a peer may crash.
+        admit: Called with a proposed crash and the tick of its restart. Returns whether the crash
+            may happen.
     """
 
     def __init__(
@@ -56,28 +64,32 @@ class RandomCrashPoint:
     ) -> None:
         self._cluster, self._dice, self._admit = cluster, dice, admit
         self._kinds = [*kinds, *[REPLY] * cluster.capabilities.has_clients]
-        # In a chain each victim tells just the next one, as in the proof that f rounds are too few.
+        # In a chain, each victim's message reaches only the next victim, as in the proof that f
+        # rounds are too few to survive f crashes.
         self._is_chain = dice.chance(40)
         self._left = dice.choose((6,) if self._is_chain else (1, 2, 3, 6)) if self._kinds else 0
-        self._tick, self._sent = -1, dict[int, SendCount]()  # by peer, in that tick
-        self._kind: str | None = None  # that it waits for; None: any
-        self._victims: Sequence[int] = ()  # the peers that it waits for; empty: all
-        self._since = 0  # the first tick in which they can know what they were told
-        self._skipped = 0  # sends that it still lets pass
+        self._tick, self._sent = -1, dict[int, SendCount]()  # Each peer's sends in that tick.
+        self._kind: str | None = None  # The message kind to wait for, or None for any kind.
+        self._victims: Sequence[int] = ()  # The peers that may crash next. Empty means all.
+        self._since = 0  # The first tick in which they can have received the last victim's message.
+        self._skipped = 0  # The number of matching sends to skip before the crash.
 
     def begin(self) -> None:
-        """Watch all sends from the next tick on."""
+        """Install this crash point for all peers, starting with the next tick."""
         if self._left:
             peers = range(1, self._cluster.size + 1)
             self._cluster.active_faults.crash_points.update(dict.fromkeys(peers, self))
             self._aim(())
 
     def end(self) -> None:
-        """Crash no more peers."""
+        """Remove all crash points from the cluster."""
         self._cluster.active_faults.crash_points.clear()
 
     def _aim(self, told: Sequence[int]) -> None:
-        """Wait for a send of any peer, or for one of the next of those that were just `told`."""
+        """Choose the send at which the next crash happens.
+
+        It is a send by any peer, or by one of `told`, who received the last victim's final message.
+        """
         dice, size = self._dice, self._cluster.size
         if told and (self._is_chain or dice.chance(40)):
             self._kind, self._victims, most = None, told, dice.choose((1, 1, size))
@@ -87,7 +99,10 @@ class RandomCrashPoint:
         self._skipped, self._since = dice.randbelow(most), self._tick + bool(self._victims)
 
     def __call__(self, peer: int, kind: str, targets: Sequence[int]) -> Sequence[int] | None:
-        """See `CrashPoint`."""
+        """Decide whether `peer` crashes during this send.
+
+        Returns the targets that the message reaches before the crash, or None for no crash.
+        """
         if (now := self._cluster.tick) != self._tick:
             self._tick, self._sent = now, defaultdict(SendCount)
         self._sent[peer].add(kind, targets)
@@ -109,7 +124,7 @@ class RandomCrashPoint:
         return told
 
     def _line(self, peer: int, kind: str, targets: Sequence[int]) -> StepCrash:
-        """Return a crash at this send: before it, after it, or after some of its `targets`."""
+        """Return a fault that crashes `peer` before, after or in the middle of this send."""
         dice, now, sent = self._dice, self._tick, self._sent[peer]
         if kind == REPLY:
             return FailAfterReply(now, peer, sent.of(kind, None))
@@ -124,7 +139,10 @@ class RandomCrashPoint:
 
 
 def with_step_crashes(scenario: Scenario, seed: int, dice: Dice, calm: int) -> Scenario:
-    """Return `scenario` with crashes within a step before tick `calm`, and their restarts."""
+    """Return `scenario` with random crashes within a step, and the matching restarts.
+
+    The scenario is run with `seed` to choose the crashes, which all happen before tick `calm`.
+    """
     cluster = Cluster(scenario, seed=seed, trace=False, is_lean=True)
     confinement, lines = Confinement(scenario, dice.randbelow), list[Action]()
     restarts: dict[int, list[Restart]] = defaultdict(list)  # by tick

@@ -1,4 +1,8 @@
-"""What the swarm learns about some peers beforehand, from runs without faults."""
+"""Observe a protocol in fault-free trial runs, to find out how the swarm should test it.
+
+The trials show which group sizes work, which roles and messages indicate a leader, and whether a
+peer has a fixed special job.
+"""
 
 from collections import defaultdict
 from collections.abc import Sequence
@@ -20,15 +24,19 @@ from ringscope.scenario.with_node import scenario_of
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.play import EventDispatcher
 
-#: The roles of a larger group are looked at in a smaller one, if that can be.
+#: For a larger group than this, roles are observed in a smaller group if possible.
 _LARGEST_TRIAL = 5
-#: Larger groups are slow, so the swarm plays one only if it is that of the scenario.
+#: The swarm uses a larger group than this only if the scenario has it, because such runs are slow.
 _LARGEST_DECLARED = 10
 
 
 class Survey(NamedTuple):
-    """sizes: of the groups that schedules may have, weighted by repetition; empty: the scenario has
-    lines that were written for its group, so both stay.
+    """The results of the fault-free trial runs of a protocol.
+
+    Attributes:
+        sizes: The group sizes for schedules, repeated to weight the random choice. It is empty if
+            the user's scenario has its own actions, in which case its size and actions are kept.
+        triggers: The events that can be used to time faults.
     """
 
     sizes: Sequence[int]
@@ -37,11 +45,11 @@ class Survey(NamedTuple):
 
 @lru_cache(maxsize=16)
 def survey(scenario: Scenario) -> Survey:
-    """Return what is known of the peers of `scenario`.
+    """Determine the group sizes and the fault triggers for swarm schedules in `scenario`.
 
-    Among three peers each message decides a majority, and runs are quick.  A node may be written
-    for its own group, so a smaller one counts only if all goes well there without faults, or if the
-    node has declared that size.
+    Small groups are preferred: they run quickly, and among three peers every message can decide a
+    majority. But a node may be written for one size. A smaller size is therefore used only if it
+    passes a fault-free trial run, or if the node's assumptions declare it.
     """
     is_free, smaller = has_only_demo_lines(scenario), _smaller_sizes(scenario)
     profile = profile_of(scenario)
@@ -51,10 +59,10 @@ def survey(scenario: Scenario) -> Survey:
         return Survey(sizes, Triggers(_triggers(kinds, ()), (), kinds))
     trials = {size: _Trial(scenario, size) for size in smaller or [scenario.peers]}
     fitting = [size for size in smaller if trials[size].goes_well]
-    # In a larger group, the role of a follower is not taken for that of a leader.
+    # We observe a larger group, where a follower's role cannot be mistaken for a leader's.
     size = scenario.peers if scenario.peers <= _LARGEST_TRIAL else max(fitting or trials)
     triggers = (trials.get(size) or _Trial(scenario, size)).triggers()
-    # A server is no replica, so the group with three replicas is the next one.
+    # A server is not a replica, so with a server it takes the second size to get three replicas.
     smallest, second = (3, 8) if triggers.servers else (14, 1)
     sizes = [*fitting[:1] * smallest, *fitting[1:2] * second, *fitting[2:] * 4]
     sizes += [scenario.peers] * (2 if fitting[2:] else 5) if is_free else []
@@ -64,14 +72,15 @@ def survey(scenario: Scenario) -> Survey:
 
 @lru_cache(maxsize=16)
 def failing_sizes(scenario: Scenario) -> Sequence[int]:
-    """Return the smaller groups that the swarm leaves out, since they go wrong without faults."""
+    """Return the smaller group sizes that the swarm skips because they fail even without faults."""
     return [size for size in _smaller_sizes(scenario) if size not in survey(scenario).sizes]
 
 
 def _declared_sizes(scenario: Scenario) -> range:
-    """Return the sizes in the range of the assumption `peers`, but none above `_LARGEST_DECLARED`.
+    """Return the group sizes that the assumption `peers` allows, up to `_LARGEST_DECLARED`.
 
-    Without an upper limit in the assumption, the size of the scenario is the limit.
+    The range is empty unless the assumption is a range. If that has no upper bound, the size of the
+    scenario is the limit.
     """
     assumed = scenario.assumptions
     if not isinstance(assumed.peers, tuple):
@@ -92,14 +101,14 @@ def _smaller_sizes(scenario: Scenario) -> list[int]:
 
 @lru_cache(maxsize=256)
 def bare_scenario(scenario: Scenario, peers: int, ticks: int) -> Scenario:
-    """Return `scenario` with this size and length, and without any action."""
+    """Return a copy of `scenario` with `peers` peers, `ticks` ticks and no actions."""
     none = {"crud_test": None, "single_failure": None, "drop_messages": None}
     return scenario.with_(name=None, peers=peers, ticks=ticks, timeline=(), **none)
 
 
 @lru_cache(maxsize=16)
 def has_only_demo_lines(scenario: Scenario) -> bool:
-    """Return whether it has no actions other than those of its node's own `SCENARIO`."""
+    """Return whether `scenario` has no actions, or exactly those of its node's demo `SCENARIO`."""
     if scenario.has_course_schedule or not scenario.timeline:
         return not scenario.has_course_schedule
     try:
@@ -118,9 +127,13 @@ def _triggers(kinds: Sequence[str], roles: Sequence[str]) -> list[Trigger]:
 
 
 class _Trial:
-    """A run of some peers without faults, in which each gets clients once all have settled.
+    """A trial run that records the roles and messages of a group once it has stabilised.
 
-    isolated: a peer that is cut off all along; 0: none.
+    The constructor performs the run, and sends client operations to the peers. There are no faults,
+    except that the peer `isolated` is cut off throughout if it is not 0.
+
+    Attributes:
+        goes_well: Whether the run violated no guarantee.
     """
 
     def __init__(self, scenario: Scenario, peers: int, isolated: int = 0) -> None:
@@ -128,7 +141,8 @@ class _Trial:
         self._settled = scenario.start_tick(peers) + recovery_ticks(scenario) + 1
         self._reached, self._idle = Reached(), set[str]()
         self._regrouping: Sequence[str] = ()
-        self._shown: dict[Trigger, list[set[int]]] = defaultdict(list)  # by whom, in each tick
+        # For each trigger, the peers that showed it, with one set for each tick in which any did.
+        self._shown: dict[Trigger, list[set[int]]] = defaultdict(list)
         ticks = self._settled + 2 * scenario.operation_timeout + 2
         bare = bare_scenario(scenario, peers, ticks)
         if isolated:
@@ -164,7 +178,11 @@ class _Trial:
             self._shown[trigger].append(peers)
 
     def triggers(self) -> Triggers:
-        """Return the triggers; a prominent one is shown again and again, and only by a minority."""
+        """Classify the observed roles and messages as triggers for faults.
+
+        A trigger is *prominent*, or a sign of a leader, if it occurs repeatedly but only on a
+        minority of the peers.
+        """
         kinds = profile_of(self._scenario).message_kinds() or sorted(self._reached.messages)
         every = _triggers(kinds, sorted(self._reached.roles))
         prominent = [
@@ -187,7 +205,7 @@ class _Trial:
         )
 
     def _jobs(self, peer: int) -> set[Trigger]:
-        """Return the kinds of messages that only `peer` sends or gets, again and again."""
+        """Return the message triggers that occurred repeatedly, and only ever on `peer`."""
         return {
             trigger
             for trigger, ticks in self._shown.items()
@@ -195,7 +213,11 @@ class _Trial:
         }
 
     def _servers(self) -> list[int]:
-        """Return the places of the first and last peer, if they keep a job even when cut off."""
+        """Return the positions of the servers: 0 for the first peer, and -1 for the last.
+
+        A server is the only peer to send or receive some kind of message, and keeps that job in a
+        second trial in which it is cut off. A leader would be replaced instead.
+        """
         size = self._peers
         return [
             place

@@ -1,8 +1,12 @@
-"""Swarm schedules: each switches on only a few features, and draws how strong each is.
+"""Swarm schedules, which each enable only a few kinds of faults and time them by watching the run.
 
-If every schedule had all faults, they would mask each other: nothing is committed in a network that
-loses half of its messages.  A `Swarm` draws its group, one of the `tactics`, and the faults of its
-weather.  Its `nemesis` and `clients` act while it is played.
+If every schedule had all faults, they would mask each other. For example, nothing is committed in a
+network that loses half of its messages. A swarm schedule runs in four stages:
+
+1. The group starts without faults.
+2. The `Nemesis` injects the faults of a random tactic, while `Clients` sends operations.
+3. The faults end. Some schedules then stay fault-free for so long that liveness is due.
+4. Final operations check the data and the progress of the peers.
 """
 
 from collections import defaultdict
@@ -32,18 +36,24 @@ from ringscope.scenario import Scenario
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.play import EventDispatcher, play
 
-#: At the end of a calm, a write is tried through at most this many peers.
+#: The final writes, one through each peer, are made only if at most this many peers are running.
 _LAST_WRITERS = 7
-#: Of the schedules with a limit on lost state, the share that uses `draw_loss_tactic`.
+#: The percentage of the schedules with a limit on lost state that use `draw_loss_tactic`.
 _AIMED_LOSS_PERCENT = 55
 
 
 class Swarm:
-    """One schedule, which comes about while it is played; it can be played once.
+    """A schedule whose faults and operations are chosen while it runs. It can run only once.
 
-    scenario: what it starts from; actions: those that were added on the way.
-    step_draws: draws its crashes within a step, if it is to have any.
-    limits_lost_state: see `Confinement`.
+    Args:
+        operations: The maximum number of client operations.
+        number: The number of the schedule, which influences its tactic and how it ends.
+        step_draws: The random source for crashes within a step, or None to disable them.
+        limits_lost_state: Whether to crash at most `max_lost_peers` different peers.
+
+    Attributes:
+        scenario: The scenario from which to create the cluster, with the chosen size and length.
+        actions: The actions that have been injected so far.
     """
 
     def __init__(
@@ -70,36 +80,39 @@ class Swarm:
             self._tactic = draw_tactic(dice, self._triggers, number)
         is_own = not sizes or dice.chance(self._tactic.own_group)
         if self._crash_dice and isinstance(scenario.assumptions.crashes, int):
-            is_own = True  # so many crashes may leave no two peers of a smaller group
+            is_own = True  # In a smaller group, that many crashes might leave fewer than two peers.
         self._peers = peers = scenario.peers if is_own else dice.choose(sizes)
-        claim, self._lost = scenario.capabilities.recovery, 0  # peers that stay down in the end
+        # `_lost` is the number of peers that stay down after the faults end.
+        claim, self._lost = scenario.capabilities.recovery, 0
         if ends_calm and claim.tolerates and dice.chance(65):
             self._peers = peers = scenario.peers if claim.is_for_one_size else peers
             self._lost = min(claim.may_be_down(peers), scenario.assumptions.most_crashed(peers))
-        # Without restarts, one crash too many means that liveness is never due in the calm.
+        # Without restarts, liveness would never be due after more crashes than the node tolerates.
         has_final_crashes = ends_calm and claim.tolerates and not scenario.assumptions.restarts
         self._max_crashed = claim.may_be_down(peers) if has_final_crashes else None
         has_lists = scenario.capabilities.has_member_lists
         self._first = settle_tick(scenario) if has_lists else scenario.start_tick(peers)
         self._first = max(self._first, scenario.capabilities.settle_ticks)
         last = max((one.tick for one in scenario.timeline), default=scenario.ticks * 3 // 4)
-        if not sizes:  # the faults should also meet the scenario's own lines
+        if not sizes:  # Start at a random tick, so that faults can overlap the user's actions.
             self._first += randbelow(max(1, last - self._first))
         self._calm = min(self._first + self._tactic.length, MAX_TICKS)
         self._pivot = 1 + randbelow(peers)
         self._lasting = [*self._message_faults(), *self._other_faults()]
         self._recovery = _recovery(scenario, self._lasting) if ends_calm else 0
         self._recovery += profile.watch_ticks(number) if ends_calm else 0
-        # What a peer has promised must be on its disk by then, and the last reads will tell.
+        # Rebooting all peers at the end lets the final reads reveal data that was not on disk.
         has_disks = scenario.capabilities.relies_on_disk
         self._ends_with_outage = ends_calm and has_disks and not self._lost and dice.chance(35)
         ending = self._recovery + scenario.operation_timeout + 2 if self._recovery else dice.ending
-        # The last reads wait for a leader; without one they need the time to outbid each other.
+        # The final reads wait for a leader. Without leaders, they need the extra time because they
+        # preempt each other.
         self._rest = dice.ending if self._tactic.audits and self._triggers.is_led else 0
         ending += dice.ending if self._tactic.audits and not self._recovery else 0
         workload = scenario.workload
         if self._recovery and workload and not workload.final_read(0, "k0", None):
-            ending += len(workload.handled) * (scenario.operation_timeout + 2)  # see `_probe`
+            # The operations of `Clients.probes` run one after the other.
+            ending += len(workload.handled) * (scenario.operation_timeout + 2)
         self._writes_from = self._calm + ending
         self._writes_at_end = ends_calm and profile.writes_after_calm()
         if self._writes_at_end:
@@ -114,18 +127,24 @@ class Swarm:
 
     @property
     def played(self) -> Scenario:
-        """The scenario that does what has happened."""
+        """An ordinary scenario that reproduces the run, with all the injected actions."""
         return self.scenario.with_actions([*self.actions, *self.replayed])
 
     @property
     def replayed(self) -> list[Action]:
-        """The lines of its `replays`, of which the properties have not heard in the played run."""
+        """The duplication faults that reproduce the old messages that were delivered again.
+
+        They are created afterwards, so the properties did not see them during the swarm's own run.
+        """
         return [*self._replays.faults()] if self._replays else []
 
     def play(
         self, cluster: Cluster, observers: EventDispatcher, watcher: CoverageWatcher | None = None
     ) -> None:
-        """Play the `cluster` of its scenario to the end."""
+        """Run `cluster` to the end, injecting faults and client operations along the way.
+
+        `cluster` must be a new cluster for `self.scenario`.
+        """
         watcher = watcher or CoverageWatcher(cluster, Reached())
         dice, calm, tactic = self._dice, self._calm, self._tactic
         play(cluster, observers, self._first)
@@ -136,7 +155,8 @@ class Swarm:
             max_crashed=self._max_crashed,
         )
         due = defaultdict(list)
-        is_varied = len(tactic.phases) > 1  # its phases clog links, and more clogs would mask them
+        # With several phases we add no substitute clogs, which would mask the phases' own.
+        is_varied = len(tactic.phases) > 1
         for fault in self._lasting if is_varied else confinement.with_substitutes(self._lasting):
             due[fault.tick].append(fault)
         clients = Clients(self._original, cluster, self.actions, dice, self._operations)
@@ -187,7 +207,7 @@ class Swarm:
             play(cluster, observers)
 
     def _message_faults(self) -> Iterator[Action]:
-        """Yield the faults of some kinds of messages, which last all along."""
+        """Yield background faults that delay, drop or duplicate certain kinds of messages."""
         dice, weather, now, until = self._dice, self._tactic.weather, self._first, self._calm
         kinds = profile_of(self._original).message_kinds()
         for kind in dice.sample(kinds, weather.stuck):
@@ -215,7 +235,8 @@ class Swarm:
         dice, weather, now, until = self._dice, self._tactic.weather, self._first, self._calm
         if weather.jitter:
             yield Delay(now, (0, weather.jitter), None, until)
-        elif dice.chance(70):  # else the peers with the lowest numbers always make the quorum
+        # Without reordering, the lowest-numbered peers always form the quorum.
+        elif dice.chance(70):
             yield Reorder(now, 0.5, None, until)
         if weather.loss:
             yield Drop(now, weather.loss / 100, None, until)
@@ -248,12 +269,12 @@ def _probe(
     clients: Clients,
     operations: Iterable[ClientOperation],
 ) -> None:
-    """Let `operations` follow each other, one at a time, until one is answered.
+    """Inject `operations` one at a time, and stop as soon as one is answered.
 
-    Some kinds may have to wait, and perhaps only one peer answers.
+    A single answer is enough, because some kinds may block, and perhaps only one peer answers.
     """
     for operation in operations:
-        # Nothing justifies the refusal of a new key, so we see whether all peers refuse it.
+        # There is no valid reason to refuse a new key, so after a refusal we try the next peer.
         is_new_key = isinstance(operation, Create) and operation.key == UNUSED_KEY
         failures = ("timeout", "failure") if is_new_key else ("timeout",)
         until = min(cluster.tick + cluster.scenario.operation_timeout + 2, cluster.scenario.ticks)
@@ -266,6 +287,6 @@ def _probe(
 
 
 def _recovery(scenario: Scenario, faults: Sequence[Action]) -> int:
-    """Return the ticks from the end of `faults` until liveness is due."""
+    """Return the number of ticks from the end of `faults` until liveness is due."""
     spans = [span for one in faults for span in vars(one).values() if type(span) is tuple]
     return recovery_ticks(scenario) + max((most for _, most in spans), default=0) + 1

@@ -1,7 +1,8 @@
-"""Tactics: which `parts` a swarm schedule combines.
+"""Choose the tactic of a swarm schedule, which is its plan of faults; `parts` defines the terms.
 
-Most schedules are `composed` freely.  The others repeat one or two phases in weather that
-suits them, because many bugs need the same fault several times and nothing that would mask it.
+Many tactics are composed at random by `composition`. The fixed patterns in this module repeat a few
+phases, with background faults that suit them. Many bugs need exactly that: the same fault several
+times, and nothing else that would mask it.
 """
 
 from collections.abc import Callable, Sequence
@@ -21,13 +22,14 @@ from ringscope.hunting.parts import (
 )
 from ringscope.hunting.values import Dice
 
-#: Percentages of the first schedules that are composed, and of the later ones, with leaders or not.
+#: The percentage of tactics that are composed at random: at the start of a search, and later for
+#: protocols with and without a leader.
 _FIRST_SHARE, _LED_SHARE, _UNLED_SHARE = 30, 80, 45
 _ALONE = Target(company="alone")
 
 
 def _now_and_then(ticks: int) -> Start:
-    """Return a start at a random peer, every so many ticks on average."""
+    """Return a start condition that fires at a random peer, on average once in `ticks` ticks."""
     return Start([Trigger("tick")], max(1, 100 // ticks))
 
 
@@ -36,7 +38,10 @@ def _target_of(fault: FaultName) -> Target:
 
 
 def _stragglers(dice: Dice, triggers: Triggers) -> Tactic:
-    """Some kinds of messages are very late, lost or duplicated; then a leader may fall."""
+    """Return a tactic that delays, drops or duplicates some kinds of messages.
+
+    It may also isolate or reboot a leader.
+    """
     stuck, leaders = dice.choose((0, 0, 1, 1, 2)), triggers.prominent
     fault: FaultName = dice.choose(("isolate", "reboot"))
     start = Start(dice.sample(leaders, dice.chance(60)), 100, dice.ticks(20, 40), dice.ticks(8))
@@ -56,11 +61,11 @@ def _stragglers(dice: Dice, triggers: Triggers) -> Tactic:
 
 
 def _regicide(dice: Dice, triggers: Triggers) -> Tactic:
-    """Each peer that becomes prominent is cut off, and gets clients that no other peer hears of."""
+    """Return a tactic that cuts off or stops each new leader, and then sends it operations."""
     weather = Weather(late=dice.choose((0, 0, 0, 30)), twice=dice.choose((0, 0, 0, 100)))
     fault: FaultName = dice.choose((*("isolate",) * 5, "stall", "cut", "pause", "crash"))
     crowned, target = [dice.choose(triggers.prominent)], _target_of(fault)
-    if dice.chance(45):  # once or twice, among busy clients
+    if dice.chance(45):  # This variant has only one or two faults, but more client load.
         start = Start(crowned, 100, dice.ticks(12, 30), dice.ticks(8))
         phase = Phase(start, target, fault, End(dice.ticks(80)), Sides(dice.choose((0, 2))))
         most, load = dice.choose((1, 2)), dice.choose((1, 2, 3))
@@ -73,9 +78,10 @@ def _regicide(dice: Dice, triggers: Triggers) -> Tactic:
 
 
 def _rival(dice: Dice, triggers: Triggers) -> Tactic:
-    """A follower loses only the leader.  When it asks the others, that leader is cut off.
+    """Return a tactic that cuts a follower off from the leader, and then isolates the leader.
 
-    The others have just heard from the leader, so what they have promised it is put to the test.
+    The second fault comes when the follower starts an election. The other peers have just been in
+    contact with the leader, so this tests whether they keep their promises to it, such as a lease.
     """
     asking = [Trigger("gets", kind) for kind in triggers.rare]
     shunned = Phase(
@@ -95,7 +101,7 @@ def _rival(dice: Dice, triggers: Triggers) -> Tactic:
 
 
 def _scramble(dice: Dice, triggers: Triggers) -> Tactic:
-    """Messages take as long as timeouts, so several peers strive to become prominent at once."""
+    """Return a tactic with delays as long as timeouts, so that several peers compete to lead."""
     late, twice, reboot_chance = dice.choose(((50, 0, 0), (30, 100, 0), (0, 0, 100), (0, 0, 100)))
     start = Start([dice.choose(triggers.prominent)], 100, dice.ticks(8, 16), dice.ticks(8))
     return Tactic(
@@ -112,7 +118,7 @@ def _scramble(dice: Dice, triggers: Triggers) -> Tactic:
 
 
 def _contention(dice: Dice, triggers: Triggers) -> Tactic:
-    """Many clients at once, while each message may be late or lost, so no two quorums are alike."""
+    """Return a tactic with many concurrent clients, and delays and losses that vary the quorums."""
     return Tactic(
         dice.ticks(25, 40),
         [Phase(Start(), _ALONE, "heal")],
@@ -126,7 +132,7 @@ def _contention(dice: Dice, triggers: Triggers) -> Tactic:
 
 
 def _musical_chairs(dice: Dice, triggers: Triggers) -> Tactic:
-    """A bare majority is connected, and every few ticks it is another one."""
+    """Return a tactic that cuts off different peers every few ticks, so the majority changes."""
     every = dice.ticks(8, 15, 25) if triggers.prominent else dice.ticks(2, 3, 5, 8)
     blocks: Sequence[FaultName] = "isolate", "stall", "cut", "clog"
     start, end = _now_and_then(every), End(6 * every, "next")
@@ -144,7 +150,7 @@ def _musical_chairs(dice: Dice, triggers: Triggers) -> Tactic:
 
 
 def _amnesia(dice: Dice, triggers: Triggers) -> Tactic:
-    """Peers reboot again and again, while messages from before are still under way."""
+    """Return a tactic that reboots peers repeatedly, while older messages are still in flight."""
     if reboot_chance := dice.choose((0, 0, 50, 100, 100)):
         start = Start()
     elif dice.chance(70):
@@ -168,7 +174,10 @@ def _amnesia(dice: Dice, triggers: Triggers) -> Tactic:
 
 
 def _no_witness(dice: Dice, triggers: Triggers) -> Tactic:
-    """Just when a client is answered, the peers that surely know of it are cut off."""
+    """Return a tactic that isolates peers involved in an operation as soon as it succeeds.
+
+    The targets are drawn from the coordinator and the peers whose messages it has just received.
+    """
     start = Start([Trigger("answer")], dice.choose((20, 50)) if triggers.prominent else 100)
     end, twice = End(dice.ticks(50 if triggers.prominent else 4), "next"), dice.choose((0, 100))
     return Tactic(
@@ -177,12 +186,14 @@ def _no_witness(dice: Dice, triggers: Triggers) -> Tactic:
         Weather(twice=twice, stuck=dice.choose((0, 1, 1) if triggers.prominent else (1, 1, 1, 2))),
         load=dice.choose((1, 2) if triggers.prominent else (2, 3)),
         checks=100,
-        own_group=twice,  # among three peers, one reply makes a majority even if it counts once
+        # Keep the larger group when messages are duplicated. Among three peers, one reply already
+        # makes a majority, so counting it twice would not show.
+        own_group=twice,
     )
 
 
 def _outage(dice: Dice, triggers: Triggers) -> Tactic:
-    """Most peers or all reboot at once, soon after a client was answered."""
+    """Return a tactic that reboots most or all peers at once, soon after an operation succeeds."""
     start = Start([Trigger("answer")], dice.choose((30, 100)), dice.ticks(0, 4))
     return Tactic(
         dice.ticks(45, 60) if triggers.prominent else dice.ticks(25, 40),
@@ -196,9 +207,10 @@ def _outage(dice: Dice, triggers: Triggers) -> Tactic:
 
 
 def draw_loss_tactic(dice: Dice, triggers: Triggers) -> Tactic:
-    """Return a tactic for a schedule in which only a few peers may lose their state.
+    """Return a random tactic for a schedule in which only a few peers may lose their state.
 
-    These have to be the peers that matter: the one that two quorums share, or else the busiest.
+    The tactic spends these few crashes on the peers that matter most: those that two quorums share,
+    or else the busiest.
     """
     if dice.chance(70 if triggers.servers else 20):
         return _outage(dice, triggers)  # `Nemesis.reboot` begins with the busiest peer.
@@ -206,9 +218,10 @@ def draw_loss_tactic(dice: Dice, triggers: Triggers) -> Tactic:
 
 
 def draw_tactic(dice: Dice, triggers: Triggers, number: int) -> Tactic:
-    """Return the tactic of schedule `number` for peers with these triggers.
+    """Return a random tactic that suits a protocol with these `triggers`.
 
-    A repeated phase is quick, and mostly finds soon what it can find, so its share falls.
+    The fixed patterns run quickly and find most of their bugs early. So the higher the schedule's
+    `number`, the more often a randomly composed tactic is used instead.
     """
     tactics: list[Callable[[Dice, Triggers], Tactic]] = [_outage, _musical_chairs, _no_witness]
     if triggers.prominent:
@@ -220,5 +233,5 @@ def draw_tactic(dice: Dice, triggers: Triggers, number: int) -> Tactic:
     return (composed if dice.chance(share) else dice.choose(tactics))(dice, triggers)
 
 
-#: Names of release 0.9.
+#: Aliases for programs that were written for release 0.9.
 Blow, Cue, Cues = FaultName, Trigger, Triggers

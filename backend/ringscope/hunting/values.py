@@ -1,4 +1,4 @@
-"""Random and smaller values of action parameters, for the failure search."""
+"""Generate values for the parameters of actions: random for schedules, weaker for shrinking."""
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import singledispatch
@@ -34,10 +34,14 @@ RandBelow: TypeAlias = Callable[[int], int]
 
 
 class Dice:
-    """The draws of one schedule.
+    """The source of random choices for one schedule.
 
-    Durations are given for peers of the usual pace, and are multiplied by one of the `stretches`.
-    ending: ticks of a short end without faults; lull: more than lie between two heartbeats.
+    Callers give durations that suit a protocol of the usual speed. These are multiplied by a factor
+    that is drawn once from `stretches`, to suit protocols with longer timeouts.
+
+    Attributes:
+        ending: The length of a short fault-free period at the end of a run, in ticks.
+        lull: A number of ticks that is longer than the usual gap between two heartbeats.
     """
 
     def __init__(self, randbelow: RandBelow, stretches: Sequence[int] = (1,)) -> None:
@@ -46,39 +50,45 @@ class Dice:
         self.ending, self.lull = 14 * self._scale, 6 * self._scale
 
     def choose(self, items: Sequence[T]) -> T:
-        """Return a random one of `items`."""
+        """Return a random element of `items`."""
         return items[self.randbelow(len(items))]
 
     def sample(self, items: Iterable[T], count: int) -> list[T]:
-        """Return `count` different ones of `items`, or all if they are fewer."""
+        """Return `count` distinct random elements of `items`, or all if there are fewer."""
         rest = [*items]
         return [rest.pop(self.randbelow(len(rest))) for _ in range(min(count, len(rest)))]
 
     def chance(self, percent: int) -> bool:
-        """Return True with this probability."""
+        """Return True with a probability of `percent` in 100."""
         return self.randbelow(100) < percent
 
     def ticks(self, *durations: int) -> int:
-        """Return one of these durations."""
+        """Return a random one of `durations`, multiplied by this schedule's time scale."""
         return self.choose(durations) * self._scale
 
     def span(self) -> tuple[int, int]:
-        """Return the least and most ticks by which messages are late."""
+        """Return a random (minimum, maximum) range for a message delay, in ticks."""
         return 1, self.ticks(4, 8, 20, 20, 40)
 
 
 def settle_tick(scenario: Scenario) -> int:
-    """Return a tick by which all first peers know each other, unless something is in the way."""
-    if scenario.first_client_tick:  # peers that wait for the course's clients get them as late
+    """Return a tick by which all initial peers know each other, if there are no faults."""
+    # These peers expect no clients before the course's tests send them.
+    if scenario.first_client_tick:
         return INSERT_TICK + scenario.schedule_delay
     spread = PROTOCOLS[scenario.membership].spread(scenario.peers)
     return max(scenario.start_tick(scenario.peers) + 2 * spread, scenario.capabilities.settle_ticks)
 
 
 class GenerationContext(NamedTuple):
-    """Where a random action goes: at `tick` of `ticks`, among `peers` peers.
+    """The facts about a run that are needed to generate valid parameters for an action.
 
-    keys: keys that the store may have then; messages: kinds of messages that the peers have.
+    Attributes:
+        tick: The tick of the action.
+        ticks: The tick by which the action should end.
+        peers: The number of peers.
+        keys: The keys that the store may contain.
+        messages: The kinds of messages that the peers send.
     """
 
     tick: int
@@ -90,7 +100,7 @@ class GenerationContext(NamedTuple):
 
 @singledispatch
 def random_value(param: ParamType, randbelow: RandBelow, at: GenerationContext) -> Any:
-    """Return a random value of this type that has an effect in context `at`."""
+    """Return a random value for a parameter of type `param`, suitable for the context `at`."""
     raise NotImplementedError
 
 
@@ -183,7 +193,7 @@ def _(param: ReceiversType, randbelow: RandBelow, at: GenerationContext) -> tupl
 
 @singledispatch
 def smaller_values(param: ParamType, value: Any, at: GenerationContext) -> Iterable[Any]:
-    """Return values with less effect than `value`, the least first."""
+    """Return alternatives to `value` that weaken an action, with the weakest first."""
     return ()
 
 
@@ -227,7 +237,7 @@ def _(param: CountType, value: int, at: GenerationContext) -> Iterable[int]:
 
 @smaller_values.register
 def _(param: LinksType, value: LinkSet | None, at: GenerationContext) -> Iterable[LinkSet]:
-    """Return the links of one peer for those of all, one direction for two, fewer for some."""
+    """Yield subsets of the links: those of one peer, one direction, or fewer peers on a side."""
     all_peers = range(1, at.peers + 1)
     if value is None:
         yield from (LinkSet((peer,), None, True, "targets") for peer in all_peers)
@@ -247,7 +257,7 @@ def _(param: LinksType, value: LinkSet | None, at: GenerationContext) -> Iterabl
 def _(
     param: GroupsType, value: Any, at: GenerationContext
 ) -> Iterable[tuple[tuple[int, ...], ...]]:
-    """Return the same without one group, or without a peer of one."""
+    """Yield variants of a partition with fewer groups, or with fewer peers in one group."""
     if len(value) > 1:
         yield from _parts(value)
     for place, group in enumerate(value):
@@ -258,19 +268,19 @@ def _(
 
 @smaller_values.register
 def _(param: ReceiversType, value: Any, at: GenerationContext) -> Iterable[tuple[int, ...] | None]:
-    """Return a whole send in place of a part, and then fewer receivers."""
+    """Return None, which means a complete send, followed by subsets of the receivers."""
     return (None, *(_parts(value) if len(value) > 1 else ())) if value else ()
 
 
 def _between(least: int, value: int) -> Iterator[int]:
-    """Yield numbers from `least` up to `value` - 1, in ever smaller steps."""
+    """Yield increasing numbers from `least` to `value - 1`, halving the remaining gap each time."""
     while least < value:
         yield least
         least += max(1, (value - least) // 2)
 
 
 def _parts(items: Sequence[Any]) -> Iterator[tuple[Any, ...]]:
-    """Yield both halves of `items`, then all items but one."""
+    """Yield the two halves of `items` if there are at least four, then `items` minus each item."""
     half = len(items) // 2
     if half > 1:
         yield tuple(items[:half])

@@ -7,12 +7,20 @@ from ringscope.history.properties.property import VerdictKind
 
 
 class Violation(msgspec.Struct, frozen=True):
-    """A property that a run violated first at `tick`; `text` states the problem.
+    """A violation of a property in a run.
 
-    excuse: why no guarantee covers it, in a sentence; empty if one is broken.
-    excuse_name: the name of that excuse.
-    kind: what is wrong; key, peers, transaction: what that is about, if anything.
-    claim: the author's claim that is false; place: the `file:line` of an exception.
+    Attributes:
+        property: The name of the property.
+        tick: The tick of the violation.
+        text: A description of the problem.
+        excuse: A sentence that says why the violation is exempt, or "" if it breaks a guarantee.
+        excuse_name: The name of that exemption.
+        kind: The category of the problem, such as "wrong-answer".
+        key: The key concerned, if any.
+        peers: The peers concerned, if any.
+        transaction: The operation concerned, if any.
+        claim: The node's invariant or liveness condition that is false, if any.
+        place: The location of an exception, as `file:line`.
     """
 
     property: str
@@ -29,7 +37,7 @@ class Violation(msgspec.Struct, frozen=True):
 
     @classmethod
     def of(cls, verdict: PropertySummary, tick: int) -> "Violation":
-        """Return the violation that `verdict` states, without an excuse."""
+        """Create a violation at `tick` from a property's failed `verdict`, with no exemption."""
         names = "kind", "key", "peers", "transaction", "claim", "place"
         subjects = {name: getattr(verdict, name) for name in names}
         return cls(verdict.name, tick, verdict.text, **subjects)

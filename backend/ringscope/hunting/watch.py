@@ -1,4 +1,4 @@
-"""What the nemesis sees of a run: which peers show a trigger, and which ones lead."""
+"""Observe a run for the nemesis: detect the triggers of faults, and identify the leaders."""
 
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
@@ -16,25 +16,32 @@ _GROWING, _PLAIN = {list, dict, set}, {int, str, bool}
 
 
 def _sizes(disk: object) -> object:
-    """Return what mostly changes with `disk`; its whole text would take a ninth of the search."""
+    """Return a cheap fingerprint of `disk`: the lengths of its containers, and its simple values.
+
+    It misses some changes, but a full `repr` would take about a ninth of the search's time.
+    """
     values = dict.values(disk) if isinstance(disk, dict) else ()
     return [len(one) if type(one) in _GROWING else type(one) in _PLAIN and one for one in values]
 
 
 class Watch:
-    """Follows `cluster` tick by tick.
+    """Tracks the messages, roles and disks of a running cluster, to detect triggers for faults.
 
-    sent: the messages of the last tick; heard: those of the one before, which have just arrived.
-    traffic: those of each tick so far.
-    expecting: the peers that have just started, got a client or a role, or sent after a lull.
+    Attributes:
+        sent: The messages sent in the last tick.
+        heard: The messages sent in the tick before, which have normally just arrived.
+        traffic: The messages sent in each tick so far.
+        expecting: The peers that are probably waiting for replies. They have just started, received
+            an operation, taken a role, or sent a message after a silence.
     """
 
     def __init__(self, cluster: Cluster, clients: Clients, dice: Dice, triggers: Triggers) -> None:
         self._cluster, self._clients, self._dice = cluster, clients, dice
         self._idle, self._rare = {*triggers.idle}, {*triggers.rare}
-        self._crowning: set[str] = set()  # the kinds upon which a peer has become prominent
+        # The rare message kinds that a peer received just as it became leader.
+        self._crowning: set[str] = set()
         self._commands = {one.name for one in triggers.prominent if one.sort == "sends"}
-        self._kinds: set[str] = set()  # those that have passed in this phase
+        self._kinds: set[str] = set()  # The message kinds seen in this phase.
         self._last_step = cluster.tick
         self._last_sent: dict[tuple[int, str], int] = {}
         self._stepping: list[int] = []
@@ -51,7 +58,7 @@ class Watch:
         self._last_seen: dict[tuple[Trigger, int], int] = {}
 
     def observe(self, events: Sequence[AnyEvent], roles: Mapping[int, Roles]) -> None:
-        """Take in the tick that has just ended."""
+        """Record the events, messages and roles of the last tick, and update the known leaders."""
         self._events, self._earlier_roles, self._roles = events, self._roles, roles
         self.heard, self.sent = self.sent, self._cluster.network.store_sent
         self.traffic.append(self.sent)
@@ -78,7 +85,10 @@ class Watch:
             self._clients.leaders = [peer for peer, kind in recent if kind in self._commands]
 
     def note_steps(self, apart: Collection[int]) -> None:
-        """Find the peers within reach that have just taken a step; see `Trigger`."""
+        """Detect a `step` trigger: a new role, a disk write or a new kind of message.
+
+        The unreachable peers in `apart` are ignored.
+        """
         peers = [
             peer for peer in (*self._with_new_role, *self._writing(_sizes)) if peer not in apart
         ]
@@ -99,12 +109,17 @@ class Watch:
                 yield peer
 
     def forget(self) -> None:
-        """Begin a new phase."""
+        """Reset the detection of `step` triggers, because a new phase begins."""
         self._kinds.clear()
         self._last_step = self._cluster.tick
 
     def showing(self, trigger: Trigger, silence: int, apart: Collection[int]) -> Iterator[int]:
-        """Yield the peers that have just shown `trigger`; no message reaches those `apart`."""
+        """Yield the peers on which `trigger` fired in the last tick.
+
+        Args:
+            silence: How many quiet ticks must precede a `sends`, `gets` or `settled` trigger.
+            apart: The peers that are currently unreachable.
+        """
         match trigger.sort:
             case "tick":
                 yield 1 + self._dice.randbelow(self._cluster.size)
@@ -128,7 +143,7 @@ class Watch:
                 is_led = leaders is None or any(peer not in apart for peer in leaders)
                 is_quiet = self._cluster.tick - self._last_step >= silence
                 if is_led and is_quiet and not self._clients.is_insisting:
-                    yield 1  # it has no subject
+                    yield 1  # This trigger has no subject, so any peer number will do.
             case "disk":
                 yield from self._writing(repr)
             case _:
@@ -154,15 +169,18 @@ class Watch:
                 self._last_seen[trigger, peer] = now
 
     def crowned(self) -> Sequence[int]:
-        """Return the peers that have just taken a prominent role."""
+        """Return the peers that took a leader-like role in the last tick."""
         return self._taking(self._prominent)
 
     def leaders(self, peers: Sequence[int]) -> list[int]:
-        """Return those of `peers` that have a prominent role, or else the one most busy of late."""
+        """Return the leaders among `peers`, or else the peer with the most recent traffic."""
         leading = [one for one in peers if one in (self._clients.leaders or ())]
         return leading or self.busiest_first(peers, self._dice.ticks(8))[:1]
 
     def busiest_first(self, peers: Sequence[int], ticks: int = 0) -> list[int]:
-        """Return `peers` by their messages in so many last ticks; 0: in all."""
+        """Sort `peers` by the number of messages sent and received, highest first.
+
+        Only the last `ticks` ticks count, or all ticks if it is 0. Ties are broken at random.
+        """
         counts = Counter(peer for sent in self.traffic[-ticks:] for one in sent for peer in one[:2])
         return sorted(self._dice.sample(peers, len(peers)), key=lambda peer: -counts[peer])

@@ -1,5 +1,8 @@
-"""Excuses: why a violation of a property may break no guarantee.  `table` has them all.
+"""Exemptions (called excuses in the API): reasons why a violation breaks no guarantee.
 
-An excuse is as narrow as its reason: it belongs to a key or to some peers, and ends with that
-reason.  Its evidence is read from the events of a run, and only after a violation.
+For example, no store can return a key while all its replicas are down. Each exemption is kept
+narrow: it covers one key or some peers, and ends when its cause is over. Exemptions are evaluated
+only after a violation, from the recorded events of the run (`Evidence`).
+
+Start with `table`, which lists every `Excuse`. The other modules compute when each one applies.
 """

@@ -1,7 +1,8 @@
-"""What the course's assignment does not demand of a run.
+"""Track the situations that the course's assignment does not require a solution to handle.
 
-Its design has quorums but no versions.  So an old copy may win if a write meets the re-replication
-after a crash, or if a message is lost; the official tests have neither.
+The assignment's design has quorums but no versions. An old copy can therefore win if a write
+coincides with the re-replication after a crash, or if a message is lost. The official tests contain
+neither case.
 """
 
 from typing import Any
@@ -16,16 +17,18 @@ from ringscope.events import (
 from ringscope.history.properties.property import DISTURBANCES, Disturbances
 from ringscope.scenario import Scenario
 
-#: An operation this many ticks from a removal, a restored copy or a fault meets it.
+#: An operation coincides with a removal, a restored copy or a fault if it is within this many
+#: ticks.
 _NEAR = 3
 
 
 class CourseLimits:
-    """Follows where a run goes beyond the assignment.
+    """An observer that records where a run goes beyond what the course's assignment requires.
 
-    taken_for_dead: the peers that were removed while they were up.
-    removed: by pair of a peer and a live one that it has removed after a fault, and does not list,
-    the tick of that removal.
+    Attributes:
+        taken_for_dead: The peers that were removed from a member list while they were up.
+        removed: Maps (observer, member) to the tick at which the observer removed the live member.
+            It contains only removals after a fault, and only until the member is added again.
     """
 
     def __init__(self, scenario: Scenario) -> None:
@@ -35,12 +38,13 @@ class CourseLimits:
         self.handlers = dict.fromkeys(kinds, self.on_event)
         self.taken_for_dead: set[int] = set()
         self.removed: dict[tuple[int, int], int] = {}
-        self._repairs: set[int] = set()  # the ticks of removals and restored copies
-        self._wrong_repairs: set[int] = set()  # the ticks of removals of live peers after a fault
+        self._repairs: set[int] = set()  # The ticks of removals and of restored copies.
+        # The ticks at which a live peer was removed after a fault.
+        self._wrong_repairs: set[int] = set()
         self._operations: list[OperationStarted] = []
 
     def on_event(self, event: AnyEvent) -> None:
-        """Record `event`."""
+        """Record a fault, a change of a member list, a restored copy or a new operation."""
         if type(event) in DISTURBANCES:
             self._run.on_disturbance(event)
         match event:
@@ -64,14 +68,15 @@ class CourseLimits:
                 pass
 
     def racing(self) -> list[OperationStarted]:
-        """Return the operations that have met a re-replication."""
+        """Return the operations that began within a few ticks of a removal or restored copy."""
         near = {tick + apart for tick in self._repairs for apart in range(-_NEAR, _NEAR + 1)}
         return [one for one in self._operations if one.tick in near]
 
     def missed_write(self, key: str | None) -> int | None:
-        """Return the first tick in which a replica may have missed a write of `key`, or its copy.
+        """Return the first tick at which a replica may have missed a write of `key`, or None.
 
-        The design never repairs that.  key: None stands for any.
+        This includes a missed copy during re-replication. The assignment's design never repairs
+        either. If `key` is None, the writes of all keys count.
         """
         writes = [one for one in self._operations if one.writes and key in (one.key, None)]
         first = min((one.tick for one in writes), default=None)
@@ -82,7 +87,10 @@ class CourseLimits:
         return min(ticks, default=None)
 
     def disturbed_operation(self, transaction: int | None) -> int | None:
-        """Return when an operation began, if it met a fault or a re-replication."""
+        """Return the start tick of an operation that coincided with a fault or re-replication.
+
+        Returns None if the operation `transaction` was undisturbed.
+        """
         asked = [one for one in self._operations if one.transaction == transaction]
         return min(self._disturbed(asked), default=None)
 

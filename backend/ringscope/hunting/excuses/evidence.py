@@ -1,4 +1,4 @@
-"""`Evidence`: the events of a run, and what they show about its faults and its group."""
+"""Derive facts about faults and membership from a finished run, for deciding on exemptions."""
 
 from collections import defaultdict
 from collections.abc import Sequence
@@ -29,20 +29,23 @@ _Observer = TypeVar("_Observer", bound=EventObserver)
 
 
 class Evidence:
-    """The `events` of a whole run of `scenario`."""
+    """The recorded events of a finished run, with queries that are used to decide on exemptions."""
 
     def __init__(self, scenario: Scenario, events: Sequence[AnyEvent]) -> None:
         self.scenario, self.events = scenario, events
 
     def show(self, observer: _Observer, until: int | None = None) -> _Observer:
-        """Pass the events up to tick `until` to `observer`, and return it; None: all events."""
+        """Pass the events up to and including tick `until` to `observer`, and return the observer.
+
+        If `until` is None, all events are passed.
+        """
         last = self.scenario.ticks if until is None else until
         EventDispatcher([observer]).dispatch(takewhile(lambda one: one.tick <= last, self.events))
         return observer
 
     @cached_property
     def disturbances(self) -> Disturbances:
-        """The faults of the whole run."""
+        """The record of all faults, starts and stops in the run."""
         found = Disturbances(self.scenario)
         for event in self.events:
             if type(event) in DISTURBANCES:
@@ -51,19 +54,20 @@ class Evidence:
 
     @cached_property
     def excess_loss(self) -> int | None:
-        """The tick from which too many peers had lost their state; see `lost_state`."""
+        """The first tick at which too many peers had lost their state, or None."""
         return find_excess_loss(self.scenario, self.events)
 
     @cached_property
     def group(self) -> "Group":
-        """The group at the end of the run."""
+        """The membership of the group at the end of the run."""
         return self.show(Group(self.scenario))
 
     def critical_ticks(self, broken: Violation) -> tuple[int, int]:
-        """Return the first and the last tick in which a risk of its key can have caused `broken`.
+        """Return the first and last tick in which an event could excuse the violation `broken`.
 
-        An answer is only as good as the key was while the client waited for it.  A write is lost
-        between leaving the running peers and leaving the last disk, however late that is certain.
+        For a wrong answer, this is the time during which the client waited. For a lost write, it
+        lasts from when no running peer had the write until no disk had it, even if the loss was
+        detected much later.
         """
         if broken.kind == "lost-write" and broken.key:
             lost = find_lost_write(self.scenario, self.events, broken.key)
@@ -71,7 +75,10 @@ class Evidence:
         return self._asked_at(broken.key, broken.tick), broken.tick
 
     def _asked_at(self, key: str | None, tick: int) -> int:
-        """Return when the oldest operation on `key` began that was answered in `tick`."""
+        """Return the start tick of the oldest operation on `key` that ended in `tick`.
+
+        If there is no such operation, return `tick`.
+        """
         ended = {
             one.transaction
             for one in self.events
@@ -82,11 +89,15 @@ class Evidence:
 
 
 class Group:
-    """Follows the group that the first peer founded; a second one beside it excuses nothing.
+    """An observer that tracks the members and member lists of the group founded by the first peer.
 
-    members: its running peers that do not leave.
-    is_split: a member has removed a live member, and not all members have listed each other since.
-    has_lowered_quorum: whether a coordinator was content with fewer replies than it may be.
+    Peers that form a second group beside it are not members, so their state exempts nothing.
+
+    Attributes:
+        members: The peers of the group that are running and not leaving.
+        is_split: Whether a member has removed a live member, and the lists have not fully recovered
+            since.
+        has_lowered_quorum: Whether a coordinator has used a smaller quorum than it is allowed to.
     """
 
     def __init__(self, scenario: Scenario) -> None:
@@ -102,16 +113,20 @@ class Group:
         self.handlers = dict.fromkeys(kinds, self.on_event)
         self.members: set[int] = set()
         self.is_split = self.has_lowered_quorum = False
-        #: The pairs of a peer and a live member that the first has removed, and does not list.
+        #: The (observer, member) pairs in which the observer removed a live member and still omits
+        #: it.
         self._removed: set[tuple[int, int]] = set()
-        self._lists: dict[int, set[int]] = defaultdict(set)  # by observer
+        self._lists: dict[int, set[int]] = defaultdict(set)  # The member list of each peer.
         self._scenario, self._placement = scenario, scenario.placement
-        self._outsiders: set[int] = set()  # running peers that list no member
+        self._outsiders: set[int] = set()  # Running peers that have not joined the group yet.
         self._ring: Ring | None = None
 
     @property
     def is_gone(self) -> bool:
-        """Whether it has no member, which outsiders cannot know while other peers are away."""
+        """Whether the group has no members, and some peer is down or leaving.
+
+        The running peers then cannot know that the group no longer exists.
+        """
         return not self.members and len(self.presence.running) < len(self.presence.lives)
 
     @property
@@ -120,20 +135,20 @@ class Group:
         return not self.members and len(self.presence.running) < len(self.presence.up)
 
     def replicas(self, key: str) -> Sequence[int]:
-        """Return the replica set of `key` among the members."""
+        """Return the replicas of `key` on the ring of the current members."""
         if self._ring is None:
             self._ring = Ring(sorted(self.members), *self._placement)
         return self._ring.replicas(key) if self.members else ()
 
     def listed_by(self, observer: int) -> set[int]:
-        """Return the peers on the list of `observer`."""
+        """Return the peers in the member list of `observer`."""
         return self._lists[observer]
 
     def is_taken_for_dead(self, peer: int) -> bool:
-        """Return whether the split keeps `peer`, a live member, off the list of another one.
+        """Return whether `peer` is a live member that another member omits because of a split.
 
-        A restart does not end a split.  Say peers 4 and 5 remove peer 1 behind a partition.  If any
-        of the three then restarts on its side, peers 4 and 5 still serve without peer 1.
+        A restart does not end a split. Suppose that peers 4 and 5 remove peer 1 during a partition.
+        If any of the three then restarts on its side, peers 4 and 5 still serve without peer 1.
         """
         if not self.is_split or peer not in self.members:
             return False
@@ -143,20 +158,24 @@ class Group:
         )
 
     def are_parted(self, one: int, other: int) -> bool:
-        """Return whether a fault has been between two peers since the later one started."""
+        """Return whether a fault has separated two peers at any time since both last started."""
         since = max(self.presence.lives[peer].started for peer in (one, other))
         obstacles = self._faults.obstacles
         return any(fault.cleared > since and fault.is_between(one, other) for fault in obstacles)
 
     def _removes_live_member(self, now: int, observer: int, peer: int) -> bool:
-        """Soon after a restart, a removal concerns the life before, unless a fault hid the new."""
+        """Return whether `observer` wrongly removes `peer`, a live member, at tick `now`.
+
+        Soon after `peer` has restarted, the removal is taken to refer to its previous incarnation,
+        unless a fault has separated the two peers.
+        """
         if observer in self._outsiders or peer not in self.members:
             return False
         is_settled = self.presence.lives[peer].started < now - self._scenario.t_cleanup
         return is_settled or self.are_parted(observer, peer)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Record `event`."""
+        """Update the members, their lists and the split status from `event`."""
         if type(event) in DISTURBANCES:
             self._faults.on_disturbance(event)
         else:

@@ -1,8 +1,10 @@
-"""Risks: the periods in which no protocol can vouch for one key, each for one reason.
+"""Track *risks*: periods in which no protocol could guarantee correct answers about a key.
 
-For example, peers 2, 3 and 4 have the key `tea`.  They crash at tick 46, and are back with their
-disks at 47.  That excuses a wrong answer about `tea` to a client who waited in those ticks.  It
-excuses none at tick 94, and none about `coffee`, which peer 1 had all along.
+For example, peers 2, 3 and 4 hold the key `tea`. They crash at tick 46, and restart with their
+disks at tick 47. That exempts a wrong answer about `tea` to a client that was waiting in those
+ticks. It does not exempt one at tick 94, or one about `coffee`, which peer 1 held throughout.
+
+Each subclass of `KeyRisk` tracks one cause of such periods.
 """
 
 from typing import Any
@@ -25,27 +27,30 @@ from ringscope.protocol.store.messages import TIME, Version, get_repair_tick, is
 from ringscope.scenario import Scenario
 from ringscope.scenario.rules import REPAIRS_KEEP_RANK
 
-#: Older than any version.
+#: A placeholder that compares as older than every real version.
 OLDEST_VERSION: Version = (-1, 0, 0)
 _OF_KEY = CopyStored, CopyDropped, OperationStarted, OperationEnded
 
 
 class _Copies:
-    """The versions of one key that peers hold, and that clients were told of.
+    """Tracks which versions of one key the peers hold, and which the clients have observed.
 
-    held: by running peer; disks: by peer that is down, what it held at its crash.
-    seen: the newest version that a client has noticed, even if its write was never confirmed.
+    Attributes:
+        held: The version on each peer that is up.
+        disks: The version that each crashed peer held when it crashed.
+        seen: The newest version that a client has observed, even if its write was never confirmed.
     """
 
     def __init__(self) -> None:
         self.held: dict[int, Version] = {}
         self.disks: dict[int, Version] = {}
-        self.seen = self._crashed = OLDEST_VERSION  # the newest that a peer held when it crashed
+        # `_crashed` is the newest version that any peer held when it crashed.
+        self.seen = self._crashed = OLDEST_VERSION
         self._of_values: dict[str | None, Version] = {}
 
     @property
     def has_vanished(self) -> bool:
-        """Whether a crash has taken the last copy of the `seen` version from the running peers."""
+        """Whether no running peer has the newest version that clients saw, because of a crash."""
         return max(self.held.values(), default=OLDEST_VERSION) < self.seen <= self._crashed
 
     def on_event(self, event: AnyEvent) -> None:
@@ -67,20 +72,22 @@ class _Copies:
                 self.seen = max(self.seen, versions.get(event.value, OLDEST_VERSION))
             case OperationEnded(outcome="failure"):
                 kind = OPERATIONS[event.kind]
-                if kind.compares or not kind.needs_key:  # some value was in its way
+                # The operation failed because some value existed.
+                if kind.compares or not kind.needs_key:
                     self.seen = max([self.seen, *versions.values()])
-                else:  # the key was absent
+                else:  # The operation failed because the key was absent.
                     self.seen = max(self.seen, versions.get(None, OLDEST_VERSION))
             case _:
                 pass
 
 
 class KeyRisk:
-    """Follows one reason for `key`; a subclass says when that `has_cause`.
+    """Base class of observers that find the periods in which wrong answers about `key` are exempt.
 
-    The risk outlasts its cause until the key `is_restored`.  If a client asked for the key
-    meanwhile, it lasts until a later write is confirmed, too: a wrong answer on one side of a split
-    may look right until a read after the split contradicts it.
+    Such a period is called a *risk*. It begins when `has_cause` becomes true, and lasts until the
+    cause is gone and `is_restored` is true. If a client used the key in the meantime, it also lasts
+    until a later write is confirmed. The reason is that a wrong answer on one side of a split may
+    look right until a read after the split contradicts it.
     """
 
     def __init__(self, scenario: Scenario, key: str | None) -> None:
@@ -88,30 +95,34 @@ class KeyRisk:
         self.group, self.copies = Group(scenario), _Copies()
         kinds: list[Any] = [*self.group.handlers, *_OF_KEY]
         self.handlers = dict.fromkeys(kinds, self.on_event)
-        self.is_used = False  # a client has asked for the key
-        self._periods: list[tuple[int, int]] = []  # the first and last ticks of past risks
-        self.since: int | None = None  # of the present risk
-        self._calm_since: int | None = None  # when that was over but for a write
+        self.is_used = False  # Whether any operation on the key has started.
+        self._periods: list[tuple[int, int]] = []  # The first and last tick of each past risk.
+        self.since: int | None = None  # The first tick of the current risk, if there is one.
+        # The tick since which the current risk only waits for a write.
+        self._calm_since: int | None = None
         self._needs_write = False
         self._pending: dict[int, OperationStarted] = {}
-        self._overlapped: set[int] = set()  # transactions that ran beside a create or a delete
+        self._overlapped: set[int] = set()  # Transactions that overlapped a create or a delete.
 
     def has_cause(self) -> bool:
-        """Return whether the reason holds now."""
+        """Return whether the condition that endangers the key holds after the latest event."""
         raise NotImplementedError
 
     def is_restored(self) -> bool:
-        """Return whether a write quorum of the key's replicas has what clients have seen."""
+        """Return whether a write quorum of replicas has the newest version that clients saw."""
         replicas, copies = self.group.replicas(self.key or ""), self.copies
         have = sum(copies.held.get(peer, OLDEST_VERSION) >= copies.seen for peer in replicas)
         return have >= max(1, min(self.scenario.write_quorum, len(replicas)))
 
     def since_for(self, asked: int) -> int | None:
-        """Return the first tick of a risk that has lasted until tick `asked` or longer, if any."""
+        """Return the first tick of the earliest risk that had not ended before tick `asked`.
+
+        Returns None if there is no such risk.
+        """
         return next((first for first, last in self._periods if last >= asked), self.since)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Record `event`."""
+        """Process `event`, and begin or end a risk period if necessary."""
         self.group.on_event(event)
         if isinstance(event, _OF_KEY) and self.key not in (event.key, None):
             return
@@ -131,21 +142,22 @@ class KeyRisk:
             self.forget()
 
     def observe(self, event: AnyEvent) -> None:
-        """Record what only this reason needs to know of `event`."""
+        """Let a subclass update its own state from `event`, before `has_cause` is evaluated."""
 
     def needs_write(self) -> bool:
-        """Return whether only a later write can end the present risk."""
+        """Return whether the current risk must last until a later write is confirmed."""
         return self._needs_write
 
     def forget(self) -> None:
-        """Drop the present risk."""
+        """Clear the current risk, without adding it to the past periods."""
         self.since, self._calm_since, self._needs_write = None, None, False
 
     def _follow_clients(self, event: AnyEvent) -> int:
-        """Return when the write began that `event` confirms; -1 if that proves nothing.
+        """Track pending operations, and return the start tick of the write that `event` confirms.
 
-        Say a split has brought a deleted key back.  A second delete succeeds, which is wrong, but a
-        create beside it seems to explain that.  Only a later read shows that the create came last.
+        Returns -1 for other events, and for a write that overlapped a create or a delete. Suppose
+        that a split has brought a deleted key back. A second delete wrongly succeeds, but a
+        concurrent create seems to explain that. Only a later read shows that the create came last.
         """
         if isinstance(event, OperationStarted):
             self.is_used = True
@@ -164,7 +176,10 @@ class KeyRisk:
 
 
 def _meaning(operation: OperationStarted) -> type[ClientOperation] | None:
-    """Return None for an operation of a workload: its write may add to what was there."""
+    """Return the class of a store operation, or None for a request of a workload.
+
+    A workload's write may add to the old value instead of replacing it, so it cannot end a risk.
+    """
     return None if operation.request else OPERATIONS[operation.kind]
 
 
@@ -174,10 +189,10 @@ def _is_exclusive(operation: OperationStarted) -> bool:
 
 
 class Split(KeyRisk):
-    """A member takes a live peer for dead that is a replica of the key, or has a copy of it."""
+    """The risk that arises when a member removes a live peer that is a replica or holds the key."""
 
     def has_cause(self) -> bool:
-        """See `KeyRisk.has_cause`."""
+        """Return whether a live replica or holder of the key is currently taken for dead."""
         group = self.group
         if not group.is_split:
             return False
@@ -185,10 +200,10 @@ class Split(KeyRisk):
         return any(map(group.is_taken_for_dead, concerned))
 
     def observe(self, event: AnyEvent) -> None:
-        """Treat a repair that began in the split like a write of a client on one of its sides.
+        """Extend the risk until the next write if a repair of the key began during the split.
 
-        A replica that settles a contested copy gives it a new version.  On the side that has missed
-        a delete, the old value can then win, even if it is stored only after the sides have met.
+        Repairing a contested copy gives it a new version, as a client's write would. On the side
+        that missed a delete, the old value can then win, even if it is stored after the split ends.
         """
         if not isinstance(event, CopyStored) or event.cause != "repair":
             return
@@ -197,23 +212,27 @@ class Split(KeyRisk):
         elif self.scenario.rules < REPAIRS_KEEP_RANK:
             began = event.version[TIME]
         else:
-            return  # the copy was written back with its old version
+            return  # The copy was written back with its old version.
         if self.since is None and self._periods and began <= self._periods[-1][1]:
             self.since, self._calm_since = self._periods.pop()
         if self.since is not None and (self._calm_since is None or began <= self._calm_since):
             self._needs_write |= began >= self.since
 
     def since_for(self, asked: int) -> int | None:
-        """Return None if a coordinator has lowered its quorum: that is a bug in any split."""
+        """Return the first tick of a split that had not ended before tick `asked`, or None.
+
+        The result is always None if a coordinator lowered its quorum, which is a bug in any split.
+        """
         return None if self.group.has_lowered_quorum else super().since_for(asked)
 
 
 class SecondQuorum(KeyRisk):
-    """Only newcomers or empty disks give a peer a quorum, and a fault hides a holder of the key.
+    """The risk that a peer forms a quorum with empty peers while it is cut off from a key's holder.
 
-    Say peers 2 and 3 crash, and restart behind a cut.  Peer 1 has rightly removed them, so this is
-    no `Split`.  If it then admits peer 4, it serves without them, and they may serve without it.
-    A peer that has answered a client about the key counts as a holder.
+    Empty peers are new, or have lost their disks. Suppose that peers 2 and 3 crash, and restart
+    behind a cut. Peer 1 was right to remove them, so this is not a `Split`. If peer 1 then admits
+    peer 4, both sides may serve clients independently. A peer that has answered a client about the
+    key counts as a holder.
     """
 
     def __init__(self, scenario: Scenario, key: str | None) -> None:
@@ -222,12 +241,12 @@ class SecondQuorum(KeyRisk):
         self._answerers: set[int] = set()
 
     def observe(self, event: AnyEvent) -> None:
-        """See `KeyRisk.observe`."""
+        """Remember each coordinator that has answered a client about the key."""
         if isinstance(event, OperationEnded) and event.outcome in ("success", "failure"):
             self._answerers.add(event.coordinator)
 
     def has_cause(self) -> bool:
-        """See `KeyRisk.has_cause`."""
+        """Return whether a peer cut off from a holder owes its quorum to new or wiped peers."""
         group, running = self.group, self.group.presence.running
         holders = running & {*self.copies.held, *self._answerers}
         return any(
@@ -237,7 +256,10 @@ class SecondQuorum(KeyRisk):
         )
 
     def _needs_strangers(self, peer: int, holder: int) -> bool:
-        """Return whether `peer` has a quorum only with strangers that started after `holder`."""
+        """Return whether `peer` reaches a quorum only by counting strangers, and is not one itself.
+
+        A stranger is a peer that is new or has lost its disk, and started no earlier than `holder`.
+        """
         group, lives = self.group, self.group.presence.lives
         side = {peer} | (group.listed_by(peer) & group.presence.running)
         strangers = {
@@ -250,19 +272,20 @@ class SecondQuorum(KeyRisk):
 
 
 class Deserted(KeyRisk):
-    """The last members leave, or a holder has left that listed no member to take the key over.
+    """The risk that arises when peers leave and no remaining member can take over the key.
 
-    Say peers 2 and 3 have gone on without the paused peer 1, and then leave.  They cannot tell that
+    Either the last members are leaving, or a holder has left whose list contained no member.
+    Suppose that peers 2 and 3 have removed the paused peer 1, and then leave. They cannot know that
     peer 1 will resume, so they do not wait for it.
     """
 
     def __init__(self, scenario: Scenario, key: str | None) -> None:
         super().__init__(scenario, key)
-        self._without_heir: set[int] = set()  # the leaving holders that list no member
+        self._without_heir: set[int] = set()  # The leaving holders that list no member.
         self._has_left_without_heir = False
 
     def observe(self, event: AnyEvent) -> None:
-        """See `KeyRisk.observe`."""
+        """Track the leaving holders of the key that know no member to hand it over to."""
         group = self.group
         self._has_left_without_heir = (
             isinstance(event, PeerLeft) and event.peer in self._without_heir
@@ -271,31 +294,32 @@ class Deserted(KeyRisk):
         self._without_heir = {peer for peer in leaving if not group.listed_by(peer) & group.members}
 
     def has_cause(self) -> bool:
-        """See `KeyRisk.has_cause`."""
+        """Return whether the key is in use, and peers are leaving with nobody to take it over."""
         return self.is_used and (self.group.is_deserted or self._has_left_without_heir)
 
 
 class GivenUp(KeyRisk):
-    """The holders of the version that a client has seen are down, and the store waits for none.
+    """The risk that all holders of a key's newest version crash, and the store does not wait.
 
-    After an outage of all peers it waits for those that crashed within the last `T_FAIL` ticks,
-    since nobody has had the time to suspect them.
+    Only a version that a client has seen counts. After an outage of all peers, the store must wait
+    for the peers that crashed within the last `T_FAIL` ticks, because nobody had time to suspect
+    them. There is no risk if one of those has the version on its disk.
     """
 
     def __init__(self, scenario: Scenario, key: str | None) -> None:
         super().__init__(scenario, key)
         self._awaited: set[int] = set()
-        self._answered = -1  # tick of the last answer about the key
+        self._answered = -1  # The tick of the last answer about the key.
         self._given_up = OLDEST_VERSION
 
     def has_cause(self) -> bool:
-        """See `KeyRisk.has_cause`."""
+        """Return whether the newest seen version is only on peers that the store does not await."""
         copies = self.copies
         awaited = (copies.disks.get(peer, OLDEST_VERSION) for peer in self._awaited)
         return copies.has_vanished and all(version < copies.seen for version in awaited)
 
     def observe(self, event: AnyEvent) -> None:
-        """See `KeyRisk.observe`."""
+        """Track the crashed peers that the store must wait for, and repairs during the risk."""
         presence = self.group.presence
         if self.since is None:
             self._given_up = self.copies.seen
@@ -305,41 +329,41 @@ class GivenUp(KeyRisk):
                 stops = {peer: presence.lives[peer].stopped or 0 for peer in presence.crashed}
                 self._awaited |= {peer for peer, tick in stops.items() if tick >= recent}
                 if self.since is not None and self.since >= max(recent, self._answered + 1):
-                    self.forget()  # the holders were only the first to go down in this outage
+                    self.forget()  # The holders were just the first to crash in a full outage.
             case PeerStarted(peer=peer) | ActionApplied(action=Forget(peer=peer)):
                 self._awaited.discard(peer)
             case OperationEnded(outcome="success" | "failure"):
                 self._answered = event.tick
             case CopyStored(cause="repair") if self.since is not None and self._calm_since is None:
-                # An old value may have got a version above the one that was given up.
+                # The repair may have given an old value a higher version than the lost one.
                 self._needs_write |= event.version > self._given_up
             case _:
                 pass
 
 
 class HoldersCrashed(KeyRisk):
-    """The last peer that had the key in its `store` has crashed, or the last of all peers.
+    """The risk that begins when the last holder of the key crashes, or when no peer is up.
 
-    Nothing is known of the quorums of a student's C++, so only a later write ends this risk.
+    It is used for a student's C++. Its quorums are unknown, so only a later write ends the risk.
     """
 
     _is_lost = False
     _holders = 0
 
     def has_cause(self) -> bool:
-        """See `KeyRisk.has_cause`."""
+        """Return whether the last holder has just crashed, or the key is used and no peer is up."""
         return self._is_lost
 
     def is_restored(self) -> bool:
-        """See `KeyRisk.is_restored`."""
+        """Return True, because the end of this risk does not depend on the replicas' copies."""
         return True
 
     def needs_write(self) -> bool:
-        """See `KeyRisk.needs_write`."""
+        """Return True, because only a confirmed write can end this risk."""
         return True
 
     def observe(self, event: AnyEvent) -> None:
-        """See `KeyRisk.observe`."""
+        """Detect whether `event` is the crash of the key's last holder, or leaves no peer up."""
         presence, held = self.group.presence, self.copies.held
         was_last = isinstance(event, PeerFailed) and self._holders > 0 and not held
         self._is_lost = was_last or (self.is_used and not presence.up)

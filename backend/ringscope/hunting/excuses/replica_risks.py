@@ -1,4 +1,4 @@
-"""Risks that last until all replicas of a key have the same copy, and not only a quorum of them."""
+"""Risks (see `key_risks`) that last until all replicas of a key agree, and not just a quorum."""
 
 from collections import defaultdict
 
@@ -23,48 +23,51 @@ def _concerned(risk: KeyRisk) -> set[int]:
 
 
 class QuorumsMissed(KeyRisk):
-    """A client asks for the key while its replicas may differ, so the choice of a quorum matters.
+    """The risk that a client uses a key while its replicas differ, if quorums need not overlap.
 
-    With R = 1 and N = 3, a read right after a write may meet the replica that the write has not yet
-    reached.  Once all three have the copy, any quorum is as good as another.
+    With R = 1 and N = 3, a read right after a write may go to a replica that the write has not
+    reached yet. Once all three replicas have the copy, every quorum gives the same answer.
     """
 
     def __init__(self, scenario: Scenario, key: str | None) -> None:
         super().__init__(scenario, key)
-        self._asked: dict[int, OperationStarted] = {}  # not ended yet, by transaction
+        self._asked: dict[int, OperationStarted] = {}  # The pending operations, by transaction.
 
     def observe(self, event: AnyEvent) -> None:
-        """See `KeyRisk.observe`."""
+        """Track the operations on the key that are in progress."""
         if isinstance(event, OperationStarted):
             self._asked[event.transaction] = event
         elif isinstance(event, OperationEnded):
             del self._asked[event.transaction]
 
     def has_cause(self) -> bool:
-        """See `KeyRisk.has_cause`."""
+        """Return whether an operation overlaps a write, or runs while the copies differ."""
         asked, held = self._asked, self.copies.held
         if len(asked) > 1 and any(one.writes for one in asked.values()):
             return True
         peers = _concerned(self).union(*(one.replicas for one in asked.values()))
         versions = {held.get(peer, OLDEST_VERSION) for peer in peers}
-        # The copies of a write that is under way cannot mislead that write itself.
+        # Versions created by the pending write do not count, since they cannot mislead that write.
         return bool(asked) and sum(number not in asked for _, number, _ in versions) > 1
 
 
 class Turnover(KeyRisk):
-    """A replica of the key has left or come back, and lists or copies have not yet followed.
+    """The risk that a replica has left or returned, and member lists or copies are still outdated.
 
-    moved: by peer that has left or come back, when it did; kept until the lists are right about it.
+    Attributes:
+        moved: The tick at which each such peer left or returned. An entry is removed once all
+            member lists are correct about the peer.
     """
 
     def __init__(self, scenario: Scenario, key: str | None) -> None:
         super().__init__(scenario, key)
         self.moved: dict[int, int] = {}
-        self._serving: set[int] = set()  # the peers that have ever been replicas or holders
-        self._lists: dict[int, set[int]] = defaultdict(set)  # by peer that is up
+        self._serving: set[int] = set()  # The peers that have ever been replicas or holders.
+        # The member list of each peer that is up.
+        self._lists: dict[int, set[int]] = defaultdict(set)
 
     def observe(self, event: AnyEvent) -> None:
-        """See `KeyRisk.observe`."""
+        """Track the member lists, the peers that serve the key, and those that leave or return."""
         lives, moved = self.group.presence.lives, self.moved
         match event:
             case MembersJoined():
@@ -73,12 +76,12 @@ class Turnover(KeyRisk):
             case MembersRemoved():
                 for observer, member in zip(event.observers, event.members, strict=True):
                     self._lists[observer].discard(member)
-                    # A peer that is back may count its heartbeats from 0, and so seem silent.
+                    # A returned peer may restart its heartbeat at 0, and so appear silent.
                     if member in lives and lives[member].origin != "first":
                         moved.setdefault(member, lives[member].started)
             case PeerFailed() | PeerLeft():
                 self._lists.pop(event.peer, None)
-            case OperationStarted():  # the ring of a coordinator that is back may be wrong
+            case OperationStarted():  # A returned coordinator may have an outdated ring.
                 self._serving |= {*event.replicas, *(moved.keys() & {event.coordinator})}
         if self.is_used or isinstance(event, OperationStarted):
             self._serving |= _concerned(self)
@@ -89,20 +92,24 @@ class Turnover(KeyRisk):
             self.moved.setdefault(event.peer, event.tick)
 
     def has_cause(self) -> bool:
-        """See `KeyRisk.has_cause`."""
+        """Return whether a peer serving the key has left or returned, and lists are outdated."""
         return not self._serving.isdisjoint(self.moved)
 
     def is_restored(self) -> bool:
-        """Return whether exactly the replicas have the key, and all the same copy."""
+        """Return whether only the replicas hold the key, and they all have the same version."""
         held, replicas = self.copies.held, self.group.replicas(self.key or "")
         return {*held} == {*replicas} and len({*held.values()}) == 1
 
     def needs_write(self) -> bool:
-        """See `KeyRisk.needs_write`."""
+        """Return False, because this risk ends without a write once the copies are restored."""
         return False
 
     def _has_settled(self, peer: int) -> bool:
-        """Return whether `peer` and the running peers list each other; if it is gone, none may."""
+        """Return whether the member lists are correct about `peer`.
+
+        If it is running, it and all other running peers must list each other. Otherwise no running
+        peer may list it.
+        """
         others, lists = self.group.presence.running - {peer}, self._lists
         if peer not in self.group.presence.running:
             return not any(peer in lists[other] for other in others)

@@ -1,11 +1,11 @@
-"""Silences: why a live peer may have seemed dead to the peer that removed it.
+"""Find valid reasons why a live peer may have seemed dead to the peer that removed it.
 
-For example, the link between peers 1 and 6 is cut from tick 30 to 60.  That excuses peer 1 for
-removing peer 6, until both have had time to recover.  It does not excuse peer 2 for removing peer
-3: to them the cut is no worse than a crash of peer 6, which any detector has to survive.
+For example, the link between peers 1 and 6 is cut from tick 30 to 60. That exempts the removal of
+peer 6 by peer 1, until both have had time to recover. It does not exempt the removal of peer 3 by
+peer 2. For them the cut is no worse than a crash of peer 6, which any detector has to survive.
 
-A node that declares `delay` or `skew` promises to cope with that much, so a delay, a pause or a
-wrong clock is then no excuse for its own member lists.
+A node that declares a bound on `delay` or `skew` promises to cope with faults within that bound. A
+delay, a pause or a wrong clock then does not exempt removals by its own membership protocol.
 """
 
 from collections import defaultdict
@@ -26,10 +26,10 @@ from ringscope.scenario.settings import ScenarioSettings
 
 
 class Silences:
-    """What may have kept one peer of a run from hearing of another.
+    """Finds the faults or bad luck that may have kept a peer's heartbeats from reaching another.
 
-    A detector notices a silence late, so each reason counts until peers have had time to recover.
-    The methods return the tick in which a reason began, or None if there is none.
+    A failure detector reacts with a delay, so each cause counts until the peers have had time to
+    recover from it.
     """
 
     def __init__(self, run: Evidence) -> None:
@@ -38,8 +38,9 @@ class Silences:
         self._has_own_lists = run.scenario.membership == "NODE"
         self._assumed = run.scenario.assumptions if self._has_own_lists else Assumptions()
         self._stops: list[int] = []
-        self._starts: dict[int, list[int]] = defaultdict(list)  # by peer
-        self._removals: dict[int, list[tuple[int, int]]] = defaultdict(list)  # ticks and observers
+        self._starts: dict[int, list[int]] = defaultdict(list)  # The start ticks of each peer.
+        # For each removed member, the (tick, observer) pairs of its removals.
+        self._removals: dict[int, list[tuple[int, int]]] = defaultdict(list)
         for event in run.events:
             if type(event) is PeerStarted:
                 self._starts[event.peer].append(event.tick)
@@ -50,19 +51,22 @@ class Silences:
                     self._removals[member].append((event.tick, observer))
 
     def by_fault(self, observer: int, member: int, tick: int) -> int | None:
-        """Return since when a fault has hindered the two peers of a removal in `tick`.
+        """Return the start tick of a fault that explains why `observer` removed `member` at `tick`.
 
-        In a user's protocol the observer may also believe another peer that was hindered.
+        Returns None if there is no such fault. In a user's protocol, a removal may spread from peer
+        to peer, so faults that explain an earlier removal of `member` by another peer count too.
         """
         informants = (peer for removed, peer in self._removals[member] if removed <= tick)
         observers = dict.fromkeys([observer, *informants])
         return next((one for peer in observers for one in self._faults(peer, member, tick)), None)
 
     def by_chance(self, observer: int, member: int, tick: int) -> int | None:
-        """Return since when Ringscope's own heartbeats may have been late for `tick` by bad luck.
+        """Return the tick from which bad luck in gossip can explain a removal at `tick`, or None.
 
-        Random gossip may be wasted on peers that are down or out of reach, and the heartbeat of a
-        peer that is back may arrive after the time of its last life is up.
+        This applies only to Ringscope's own membership protocols. Random gossip may be wasted on
+        peers that are down or unreachable. The heartbeat of a restarted peer may also arrive after
+        the entry of its previous incarnation has expired. If the timing settings are too tight, the
+        result is 0.
         """
         scenario, first = self._run.scenario, tick - self._patience
         if self._has_own_lists:
@@ -70,7 +74,8 @@ class Silences:
         if _is_hasty(scenario):
             return 0
         causes = self._starts[member][1:]
-        if len(self._peers) > scenario.fanout + 1:  # else each peer gossips to all others
+        # In a smaller group, each peer gossips to all others.
+        if len(self._peers) > scenario.fanout + 1:
             if obstacles := self._obstacles(tick):
                 return obstacles[0].began
             causes += self._stops
@@ -94,9 +99,9 @@ class Silences:
         yield from self._isolating(member, of_links)
 
     def _is_delay_bounded(self, member: int, tick: int) -> bool:
-        """Return whether the declared `delay` bounds the silence of `member` before `tick`.
+        """Return whether the assumption `delay` limits how long `member` was silent before `tick`.
 
-        It does not just after a restart, when the time that the peer was down adds to the delay.
+        That is not the case just after a restart, because the downtime adds to the delay.
         """
         if self._assumed.delay is None:
             return False
@@ -104,7 +109,7 @@ class Silences:
         return not any(first <= start <= tick for start in self._starts[member][1:])
 
     def _isolating(self, peer: int, obstacles: Sequence[Obstacle]) -> Iterator[int]:
-        """Yield when obstacles began that, together, keep `peer` from more than one other peer."""
+        """Yield the start ticks of `obstacles`, once they cut `peer` off from several peers."""
         hindered: set[int] = set()
         for one in obstacles:
             hindered.update(p for p in self._peers if p != peer and one.is_between(peer, p))
@@ -117,7 +122,7 @@ def _may_lose(fault: Fault | None) -> bool:
 
 
 def _is_hasty(scenario: Scenario) -> bool:
-    """Return whether the settings leave heartbeats less time than they may need."""
+    """Return whether the timeouts or the fanout are too low for heartbeats to arrive reliably."""
     names = "t_fail", "t_cleanup", "fanout"
     timing = (one for one in fields(ScenarioSettings) if one.name in names)
     if any(getattr(scenario, one.name) < one.default for one in timing):

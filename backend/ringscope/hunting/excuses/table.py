@@ -1,4 +1,4 @@
-"""The table of excuses.  The `SearchProfile` of each kind of peer names those that count for it."""
+"""The table of all exemptions. Each `SearchProfile` names the ones that apply to its peers."""
 
 from collections.abc import Callable, Collection
 from functools import lru_cache, partial
@@ -26,19 +26,21 @@ from ringscope.scenario.rules import WITNESSES
 STORE_PROPERTIES = ("consistency", "durability")
 #: Properties that recover in time after the faults are over.
 RECOVERING_PROPERTIES = tuple(one.name for one in PROPERTIES if issubclass(one, LivenessProperty))
-#: The name for `lost_state`.  Programs know it by this name from `Coverage.excuses`.
+#: The name of the exemption for lost state. It must stay, because it appears in `Coverage.excuses`.
 LOST_STATE = "lost-newest"
 
-#: Returns the tick from which a reason has held for a violation; None: it does not hold for it.
+#: Returns the tick since which an exemption has applied to a violation, or None if it does not.
 Since: TypeAlias = Callable[[Evidence, Violation], int | None]
 
 
 class Excuse(NamedTuple):
-    """A reason for which no protocol of some kind can be blamed for violating `properties`.
+    """An exemption: a situation in which the peers are not blamed for violating `properties`.
 
-    reason: a clause for the summary of a search.
-    sentence: says it in a finding; `{key}` and `{since}` stand for its key and its first tick.
-    is_of_key: it belongs to the key of the violation, so other keys still have to be right.
+    Attributes:
+        reason: A clause that describes the situation in the summary of a search.
+        sentence: A template for the text in a finding, with the fields `{key}` and `{since}`.
+        since: Returns the tick since which the exemption applies to a violation, or None.
+        is_of_key: Whether it covers only the key of the violation, so other keys are still checked.
     """
 
     name: str
@@ -74,17 +76,17 @@ def _quorum_gap(run: Evidence, broken: Violation) -> int | None:
 
 
 def _obstacle_of(incident: Incident, run: Evidence) -> Obstacle | None:
-    """Return how a fault has stopped or delayed messages; None if it has done neither."""
+    """Return the record of how `incident` blocked or delayed messages, or None if it did not."""
     return next((one for one in run.disturbances.obstacles if one.incident is incident), None)
 
 
 def _hinders(incident: Incident, run: Evidence, broken: Violation) -> bool:
-    """Return whether a fault is in the way of the peers that a violation is about."""
+    """Return whether the fault of `incident` affects the peers or the key of the violation."""
     if isinstance(fault := incident.fault, Churn | Skew):
         return True
     if (obstacle := _obstacle_of(incident, run)) is None:
         return False
-    # Two lists differ because of a third peer, which the verdict does not name.
+    # When two lists differ, the cause is a third peer that the verdict does not name.
     subjects = {*broken.peers} if broken.kind != "different-lists" else set()
     if broken.key is not None:
         held = run.show(key_risks.GivenUp(run.scenario, broken.key)).copies.held
@@ -92,7 +94,8 @@ def _hinders(incident: Incident, run: Evidence, broken: Violation) -> bool:
     if not subjects:
         return True
     if isinstance(fault, SpeedFault):
-        return fault.peer in subjects or broken.kind == "outsider"  # it may be the introducer
+        # If a peer has not joined, the slow or paused peer may be the introducer.
+        return fault.peer in subjects or broken.kind == "outsider"
     others = run.group.presence.up
     return any(obstacle.is_between(one, other) for one in subjects for other in others)
 
@@ -107,7 +110,7 @@ def _no_member(run: Evidence, broken: Violation) -> int | None:
     return run.group.presence.changed if is_gone else None
 
 
-_silences = lru_cache(maxsize=1)(Silences)  # a run may have thousands of removals
+_silences = lru_cache(maxsize=1)(Silences)  # Cached, because a run may have thousands of removals.
 
 
 def _removal(
@@ -121,7 +124,10 @@ def _removal(
 
 
 def _limits(run: Evidence, broken: Violation) -> CourseLimits:
-    """Return the limits up to a timeout, or else up to the end, when lists and copies count."""
+    """Return the `CourseLimits` of the run: up to the violation for progress, else to the end.
+
+    The other properties are about the member lists and copies at the end of the run.
+    """
     until = broken.tick if broken.property == "progress" else None
     return run.show(CourseLimits(run.scenario), until)
 
@@ -132,7 +138,7 @@ def _left_or_returned(run: Evidence, broken: Violation) -> int | None:
     turnover = run.show(Turnover(run.scenario, broken.key))
     if broken.property == "replicas":
         return turnover.since
-    # Lists have to follow a peer that leaves or returns, unless it was removed while it ran.
+    # Member lists must handle a peer that leaves or returns, unless it was removed while running.
     peers = _limits(run, broken).taken_for_dead
     if broken.kind in ("unlisted", "still-listed"):
         peers &= {*broken.peers}
@@ -232,7 +238,10 @@ EXCUSES = {excuse.name: excuse for excuse in (
 
 
 def with_excuse(broken: Violation, run: Evidence, names: Collection[str]) -> Violation:
-    """Return `broken` with the first of the excuses `names` that applies to it, if any."""
+    """Return the violation `broken` with the first applicable exemption in `names` filled in.
+
+    If none applies, the violation is returned unchanged.
+    """
     for excuse in (EXCUSES[name] for name in names):
         since = excuse.since(run, broken) if broken.property in excuse.properties else None
         if since is not None:
@@ -245,7 +254,7 @@ def with_excuse(broken: Violation, run: Evidence, names: Collection[str]) -> Vio
 def unexcused_removals(
     event: MembersRemoved, run: Evidence, names: Collection[str]
 ) -> MembersRemoved:
-    """Return `event` without the removals that one of the excuses `names` would cover."""
+    """Return a copy of `event` without the removals that an exemption in `names` covers."""
     excuses = [EXCUSES[name] for name in names if "accuracy" in EXCUSES[name].properties]
     removals = (
         Violation("accuracy", event.tick, "", peers=(int(observer), int(member)))
@@ -255,8 +264,9 @@ def unexcused_removals(
     return MembersRemoved(event.tick, [pair[0] for pair in left], [pair[1] for pair in left])
 
 
-#: The properties apply this excuse themselves: they stay open in a run outside the assumptions.
+#: The exemption for a run that violates the node's assumptions. It is not in `EXCUSES`, because the
+#: properties apply it themselves by giving no verdict.
 OUTSIDE = "outside"
-#: By name of an excuse, its clause in the summary of a search.
+#: Maps the name of each exemption to its clause in the summary of a search.
 REASONS = {name: one.reason for name, one in EXCUSES.items()}
 REASONS[OUTSIDE] = "the scenario's own lines had left the assumptions of the node"

@@ -1,6 +1,7 @@
-"""How the failure search treats each kind of peer.  `profile` has the interface.
+"""The parts of the failure search that depend on the kind of peer.
 
-Another kind of peer is a subclass of `SearchProfile`, and a line in `_PROFILES`.
+Start with `SearchProfile` in `profile`, which defines the interface and the defaults. `profile_of`
+returns the profile for a scenario. To support a new kind of peer, add a subclass to `_PROFILES`.
 """
 
 from collections.abc import Mapping
@@ -22,5 +23,5 @@ _PROFILES: Mapping[PeerKind, type[SearchProfile]] = {
 
 
 def profile_of(scenario: Scenario) -> SearchProfile:
-    """Return the profile of the peers of `scenario`."""
+    """Return the search profile for the kind of peer that `scenario` runs."""
     return _PROFILES[scenario.capabilities.kind](scenario)

@@ -1,4 +1,4 @@
-"""The failure search in a student's C++."""
+"""The search profile for a student's C++ solution."""
 
 from collections.abc import Collection, Iterable, Sequence
 
@@ -15,47 +15,51 @@ from ringscope.why.remarks import Remarks
 
 
 class CppProfile(SearchProfile):
-    """By default it gets only what the course's `assignment` asks."""
+    """The search profile for a student's C++. By default it tests only what the course requires."""
 
     unfit_classes = (*STORE_CLASSES, "swarm")
-    # Without versions it is mostly an older copy, and no crash, that makes the newest one vanish.
+    # Without versions, the newest copy is usually overwritten by an older one, not lost in a crash.
     excuses = (
         "missed-write", "removed-for-good", "replicas-disagree", "left-or-returned", "active-fault",
         "no-member", "silence", "not-promised", "lost-holders",
     )  # fmt: skip
-    shrinks_group = False  # the template has no replicas below three peers, which is another bug
+    # The course's template has no replicas with fewer than three peers, which would be another bug.
+    shrinks_group = False
     breaks_on_hyphens = False
 
     def starting_point(self) -> Scenario:
-        """See `SearchProfile.starting_point`."""
+        """Return the scenario, without its timeline if that is just the default example."""
         return assignment.without_example(self.scenario)
 
     def own_classes(self) -> Sequence[str]:
-        """See `SearchProfile.own_classes`."""
+        """Return the fault classes that the course's assignment covers."""
         return assignment.course_classes(self.scenario)
 
     def own_schedule(self, faults: str, operations: int, randbelow: RandBelow) -> Scenario:
-        """See `SearchProfile.own_schedule`."""
+        """Return a random schedule of the class `faults` that stays within the assignment."""
         return assignment.course_schedule(self.starting_point(), faults, operations, randbelow)
 
     def fit_clients(self, actions: Iterable[Action]) -> Iterable[Action]:
-        """See `SearchProfile.fit_clients`."""
+        """Adjust `actions` so that each key is created once and never used concurrently."""
         return assignment.one_at_a_time(actions, self.scenario)
 
     def message_kinds(self) -> Sequence[str]:
-        """Return the kinds of both layers; the last of each stands for unknown messages."""
+        """Return the kinds of membership messages and store messages.
+
+        The last kind of each layer is left out, because it stands for unknown messages.
+        """
         return [*self.offered.gossip[:-1], *super().message_kinds()[:-1]]
 
     def kept_settings(self, broken: Violation) -> Collection[str]:
-        """See `SearchProfile.kept_settings`."""
+        """Return the settings that the student's code may rely on, which shrinking must keep."""
         return (*RELIED_ON, "operation_timeout")
 
     def may_shrink_to(self, variant: Scenario) -> bool:
-        """Return False if shrinking would bring two operations closer than the course's are."""
+        """Return False if `variant` introduces concurrent operations on the same key."""
         return not assignment.is_contended(variant) or assignment.is_contended(self.scenario)
 
     def explain(self, seed: int, broken: Violation) -> Remarks:
-        """Return what the student's functions did, and whether the assignment forbids it."""
+        """Explain what the student's functions did, and whether that breaks the assignment."""
         judged = judge_finding(self.scenario, seed, broken.property, broken.tick, broken.excuse)
         told = super().explain(seed, broken)
         # For a wrong answer, `judge_finding` names the functions itself.
@@ -63,5 +67,5 @@ class CppProfile(SearchProfile):
         return Remarks(told.headline, steps, [*judged])
 
     def repeat_advice(self) -> str:
-        """See `SearchProfile.repeat_advice`."""
+        """Return advice on how to make C++ code deterministic."""
         return "initialise every variable, and read no clock and no memory that was freed"

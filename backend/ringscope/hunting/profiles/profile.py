@@ -1,4 +1,4 @@
-"""`SearchProfile`: all that the failure search does differently for some kind of peer."""
+"""The base class for everything that the failure search does differently for each kind of peer."""
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, nullcontext
@@ -16,18 +16,24 @@ from ringscope.why.remarks import Remarks, explain_violation
 
 
 class SearchProfile:
-    """The faults, clients, excuses and advice for the peers of `scenario`.
+    """Chooses the faults, clients, exemptions and advice of a search for one kind of peer.
 
-    unfit_classes: the classes of faults that are tried only if they are named.
-    excuses: the names of those in `excuses.table` that count for its peers.
-    is_unknown_code: it may print, depend on chance or need its own group, so it is tried first.
-    draws_timeouts: another seed may show the same violation with fewer faults.
-    crashes_within_steps: the swarm also crashes its peers within a step.
-    runs_in_any_group: schedules may vary the number of its peers and replicas.
-    shrinks_group: a finding may have fewer peers than its schedule.
-    breaks_on_hyphens: the comment of a finding may; not if it names commands and files.
-    head_start: its runs are so slow that the swarm begins with the tactics of this later schedule.
-    run_cost: shrinking plays so many times fewer variants, for the same reason.
+    Attributes:
+        offered: The capabilities of the peers of `scenario`.
+        unfit_classes: The fault classes that are tried only if the user names them.
+        excuses: The names of the exemptions in `excuses.table` that apply to these peers.
+        is_unknown_code: Whether the peers run a user's code. Such code may print, be
+            nondeterministic or need a certain group size, so the search makes trial runs first.
+        draws_timeouts: Whether the peers draw random timeouts, so that another seed may show the
+            same violation with fewer faults.
+        crashes_within_steps: Whether the swarm may crash a peer in the middle of a step.
+        runs_in_any_group: Whether schedules may vary the number of peers and replicas.
+        shrinks_group: Whether the search tries smaller groups, in the swarm and in shrinking.
+        breaks_on_hyphens: Whether a finding's comments may wrap at hyphens. It is False if they
+            contain names of commands and files.
+        head_start: An offset for the numbers of swarm schedules. Slow peers get few schedules, so
+            they start with the tactics that normally come later.
+        run_cost: The relative cost of one run. Batch sizes and shrinking budgets are divided by it.
     """
 
     unfit_classes: ClassVar[Collection[str]] = ()
@@ -47,98 +53,108 @@ class SearchProfile:
     # --- schedules ------------------------------------------------------------------------------
 
     def starting_point(self) -> Scenario:
-        """Return the scenario that schedules add their faults and clients to."""
+        """Return the base scenario, to which each schedule adds its faults and clients."""
         return self.scenario
 
     def own_classes(self) -> Sequence[str]:
-        """Return the classes of `own_schedule`, which take turns in place of the usual ones."""
+        """Return the fault classes that this profile generates itself, with `own_schedule`.
+
+        If there are any, they replace the default classes.
+        """
         return ()
 
     def own_schedule(self, faults: str, operations: int, randbelow: RandBelow) -> Scenario:
-        """Return the `starting_point` with faults of one of the `own_classes`, and clients."""
+        """Generate a random scenario for `faults`, which is one of the classes in `own_classes`."""
         raise NotImplementedError
 
     def stretches(self) -> Sequence[int]:
-        """Return the factors, one for each swarm schedule, for durations that suit the usual pace.
+        """Return the time scales from which each swarm schedule draws a factor for its durations.
 
-        At that pace a message takes a tick, and a leader is replaced within 30.  The peers of a
-        long scenario may have long timeouts.
+        A factor of 1 suits peers whose messages take one tick, and that replace a leader within 30
+        ticks. A long scenario gets larger factors too, because its peers may have long timeouts.
         """
         return range(1, max(1, self.scenario.ticks // 250) + 1)
 
     def calm_period(self) -> int:
-        """Return of how many swarm schedules one ends with a calm so long that liveness is due.
+        """Return n, such that every nth swarm schedule ends with a long fault-free period.
 
-        That costs many ticks.
+        Liveness can be checked only in such a period, but it costs many ticks.
         """
         return 9
 
     def watch_ticks(self, number: int) -> int:
-        """Return for how long swarm schedule `number` goes on after liveness is due in its calm.
+        """Return for how many ticks swarm schedule `number` continues after liveness is due.
 
-        Only then can a condition show that it does not stay true.
+        These extra ticks can reveal a condition that becomes true but does not stay true.
         """
         return 0
 
     def writes_after_calm(self) -> bool:
-        """Return whether clients also write at the end of a calm, to check progress."""
+        """Return whether clients check progress with writes after the final fault-free period."""
         return False
 
     def may_limit_lost_state(self) -> bool:
-        """Return whether a schedule checks less if its crashes exceed `max_lost_peers`."""
+        """Return whether most schedules should crash at most `max_lost_peers` different peers.
+
+        This is useful if more crashes would exempt the run from consistency and durability.
+        """
         return False
 
     def crash(self, tick: int, peer: int) -> Fail:
-        """Return the line with which a schedule crashes a peer."""
+        """Return the fault that schedules use to crash `peer` at `tick`."""
         return Fail(tick, peer)
 
     def fit_clients(self, actions: Iterable[Action]) -> Iterable[Action]:
-        """Return `actions` with clients that behave as the peers may expect."""
+        """Return `actions`, with client operations adjusted to what these peers can handle."""
         return actions
 
     def handlers(self) -> Sequence[str]:
-        """Return the names of the user's functions that a search should reach."""
+        """Return the names of the user's handlers that the coverage report expects to be called."""
         return ()
 
     def message_kinds(self) -> Sequence[str]:
-        """Return the kinds of messages that a search should reach."""
+        """Return the kinds of messages that the peers can send, for faults and for coverage."""
         return self.offered.messages or ()
 
     def source(self) -> str:
-        """Return the Python text in which roles are assigned; empty: there is none."""
+        """Return the node's Python source, which is scanned for possible roles, or "" if none."""
         return ""
 
     def probing(self) -> AbstractContextManager[None]:
-        """Return a context in which hosts can record the branches of the user's code."""
+        """Return a context manager that enables branch recording in the user's code."""
         return nullcontext()
 
     def code_coverage(self, taken: frozenset[int]) -> CodeCoverage:
-        """Return what the branches `taken` leave out of the user's code."""
+        """Return the line and condition coverage of the user's code, given the branches `taken`."""
         return CodeCoverage()
 
     # --- the result of a search -----------------------------------------------------------------
 
     def listed_properties(self) -> Collection[str]:
-        """Return the properties that the peers' author has named; a search has to check each."""
+        """Return the properties that the author listed explicitly, which a search must check."""
         return ()
 
     def advise_on_skipped(self, reason: str) -> str:
-        """Return what to declare so that schedules count which do not for `reason`, or ""."""
+        """Return advice on how to avoid schedules being skipped for `reason`, or "".
+
+        `reason` is the name of an exemption.
+        """
         return ""
 
     def advise_on_unchecked(self, name: str) -> str:
-        """Return what to declare for a property that no schedule has checked, or ""."""
+        """Return advice for the author if no schedule has checked the property `name`, or ""."""
         return ""
 
     def advise_on_tolerance(self) -> str:
-        """Return what to declare so that liveness is due while a peer is down, or ""."""
+        """Return advice on how to get liveness checked while a peer is down, or ""."""
         return ""
 
     # --- findings -------------------------------------------------------------------------------
 
     def check_judged(self) -> None:
-        """Raise `ScenarioError` if a search without a violation is no pass, since a claim or a
-        member list cannot be judged.
+        """Raise `ScenarioError` if a node's condition or member list could not be checked.
+
+        This is called after a search without violations, which must then not count as a pass.
         """
         if cures := self.offered.flawed_claims:
             name, cure = self.offered.name, " ".join(cures.values())
@@ -149,21 +165,21 @@ class SearchProfile:
         return ()
 
     def may_shrink_to(self, variant: Scenario) -> bool:
-        """Return whether `variant` asks no more of the peers than the scenario does."""
+        """Return whether shrinking may use `variant`, which must not demand more of the peers."""
         return True
 
     def explain(self, seed: int, broken: Violation) -> Remarks:
-        """Return how a run of the scenario came to violate a property."""
+        """Rerun the scenario with `seed`, and explain how the violation `broken` came about."""
         return explain_violation(RunInputs.of(self.scenario, seed), broken.property)
 
     def needs(self, seed: int, broken: Violation) -> list[Need]:
-        """Return what happens in a finding that the peers' author could rule out."""
+        """Return the kinds of faults in a finding that the author could forbid by an assumption."""
         return []
 
     def advise(self, seed: int, broken: Violation) -> Iterator[str]:
-        """Yield what in a finding the peers may not be written for."""
+        """Yield notes on situations in a finding that the peers may not be designed to handle."""
         yield from ()
 
     def repeat_advice(self) -> str:
-        """Return how the peers' author makes their runs repeat; empty: they are no user's."""
+        """Return advice on how to make the user's code deterministic, or "" for built-in peers."""
         return ""

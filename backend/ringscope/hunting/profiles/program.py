@@ -1,4 +1,4 @@
-"""The failure search in an ordinary Python program."""
+"""The search profile for an ordinary Python program."""
 
 from collections.abc import Collection, Iterable, Sequence
 from contextlib import AbstractContextManager, nullcontext
@@ -13,12 +13,15 @@ from ringscope.hunting.violation import Violation
 if TYPE_CHECKING:
     from ringscope.nodes.programs.code import ProgramCode
 
-#: The ticks in which peers of the usual pace notice a crash.
+#: The number of ticks in which typical peers detect a crash. It corresponds to a time scale of 1.
 _USUAL_TICKS = 30
 
 
 class ProgramProfile(PythonProfile):
-    """Its group stays as it is, since a program may have the addresses of all peers built in."""
+    """The search profile for an ordinary Python program.
+
+    The search does not try smaller groups, because a program may hard-code all peer addresses.
+    """
 
     shrinks_group = draws_timeouts = crashes_within_steps = False
     head_start, run_cost = 250, 8
@@ -29,43 +32,55 @@ class ProgramProfile(PythonProfile):
 
     @property
     def _can_kill(self) -> bool:
-        """Whether `KILL` is the fault, and no operation of its workload."""
+        """Whether the fault `KILL` can be used, which it cannot if an operation is named "kill"."""
         return "kill" not in self._program.operations
 
     def crash(self, tick: int, peer: int) -> Fail:
-        """Return a kill or a power cut, each about half of the time; tick and peer are random."""
+        """Return either a process kill (`Kill`) or a power cut (`Fail`) of `peer` at `tick`.
+
+        The choice depends on the parity of `tick + peer`, so each occurs about half of the time.
+        """
         return Kill(tick, peer) if self._can_kill and (tick + peer) % 2 else Fail(tick, peer)
 
     def fit_clients(self, actions: Iterable[Action]) -> Iterable[Action]:
-        """Return `actions` without new peers, and without what was meant for them."""
+        """Return `actions` without joins, and without actions on peers beyond the initial group."""
         size = self.scenario.peers
         known = (one for one in actions if max(one.peers, default=0) <= size)
         return (one for one in known if not isinstance(one, Join))
 
     def stretches(self) -> Sequence[int]:
-        """Return factors by its pace: a fault has to outlast the timeouts that it is to provoke."""
+        """Return time scales that match how long the program took to detect a crash in its trial.
+
+        A fault has to last longer than the timeouts that it is meant to trigger.
+        """
         pace = self._program.pace
         usual = max(1, round((pace.detected or pace.settled or 0) / _USUAL_TICKS))
         return usual, 2 * usual, 3 * usual
 
     def calm_period(self) -> int:
-        """Return 1 for a member list, which shows nearly all its mistakes only after a calm."""
+        """Return n, such that every nth swarm schedule ends with a long fault-free period.
+
+        It is 1 for a program with a member list, since most of its bugs show only in such a period.
+        """
         return 1 if self.offered.has_member_lists else super().calm_period()
 
     def handlers(self) -> Sequence[str]:
-        """Return none: a program has threads instead."""
+        """Return no handler names, because a program has threads instead of handlers."""
         return ()
 
     def message_kinds(self) -> Sequence[str]:
-        """Return the kinds of packets that its trial has shown."""
+        """Return the kinds of packets that the program sent in its trial run."""
         return self._program.pace.kinds
 
     def probing(self) -> AbstractContextManager[None]:
-        """Return a context that records nothing: its code runs in other processes."""
+        """Return a context manager that records no branches, as programs run in other processes."""
         return nullcontext()
 
     def needs(self, seed: int, broken: Violation) -> list[Need]:
-        """Return also a power cut, if the property is kept with kills in the place of all."""
+        """Return the kinds of faults that a finding needs, which may include a power cut.
+
+        A power cut is needed if the violation disappears when every `Fail` is replaced by a `Kill`.
+        """
         needs, lines = super().needs(seed, broken), self.scenario.timeline
         kills = tuple(Kill(one.tick, one.peer) if type(one) is Fail else one for one in lines)
         may_matter = self._can_kill and kills != lines and self.offered.assumptions.power_cuts
@@ -74,11 +89,11 @@ class ProgramProfile(PythonProfile):
         return needs
 
     def kept_settings(self, broken: Violation) -> Collection[str]:
-        """Return also those that follow from its pace."""
+        """Return the settings that shrinking must keep, including the program's timing settings."""
         return *RELIED_ON, "operation_timeout", "starts_per_tick"
 
     def repeat_advice(self) -> str:
-        """See `SearchProfile.repeat_advice`."""
-        from ringscope.nodes.programs.life import REPEAT_ADVICE  # only programs need the import
+        """Return advice on how to make a program deterministic."""
+        from ringscope.nodes.programs.life import REPEAT_ADVICE  # Only programs need this import.
 
         return REPEAT_ADVICE

@@ -1,4 +1,4 @@
-"""The failure search in a user's class in Python."""
+"""The search profile for a node that a user has written as a Python class."""
 
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import AbstractContextManager, suppress
@@ -27,29 +27,31 @@ from ringscope.simulation.examination import ADVICE
 from ringscope.simulation.inputs import RunInputs
 from ringscope.workloads.workload import Convergent
 
-#: A user's code may be right only with the values that its scenario gives these.
+#: The settings that shrinking must keep, because a user's code may depend on their values.
 RELIED_ON = (
     "node", "membership", "t_fail", "t_cleanup", "replicas", "read_quorum", "write_quorum",
 )  # fmt: skip
-#: A client that has timed out is played again with so many times its timeout.
+#: After a timeout, the run is repeated with this multiple of the timeout, to see if an answer
+#: comes.
 _PATIENCE = 20
 #: `no-member` and `not-promised` concern only the member lists that Ringscope keeps for a node.
 _EXCUSES = ("no-member", "silence", "not-promised", LOST_STATE)
 #: The properties that have to stay true, besides the node's own liveness conditions.
 _LASTING = frozenset({"completeness", "agreement", "replicas", "convergence"})
-#: A calm is watched for at most this many ticks, or else for twice the time to recover.
+#: The limit on `watch_ticks`, unless twice the recovery time is longer.
 _MAX_WATCH_TICKS = 300
 
 
 class PythonProfile(SearchProfile):
-    """Nothing is known of its protocol, so most schedules are those of the swarm."""
+    """The search profile for a Python node. Its protocol is unknown, so the swarm is used most."""
 
     unfit_classes = STORE_CLASSES
     draws_timeouts = crashes_within_steps = True
 
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(scenario)
-        # Under older rules, the properties do not know that lists are not due across a cut.
+        # Under older rules, the properties expect correct member lists even across a cut, so a
+        # fault that is still active needs an exemption.
         is_strict = self.offered.recovery.is_strict
         self.excuses = _EXCUSES if is_strict else ("active-fault", *_EXCUSES)
 
@@ -58,41 +60,52 @@ class PythonProfile(SearchProfile):
         return cast(NodeCode, self.scenario.code)
 
     def calm_period(self) -> int:
-        """See `SearchProfile.calm_period`; some workloads and claims say nothing without it."""
+        """Return n, such that every nth swarm schedule ends with a long fault-free period.
+
+        Convergent workloads and liveness conditions can be checked only then, so they get a lower
+        n.
+        """
         if (workload := self.offered.workload) and issubclass(workload.cls, Convergent):
             return 1
         return 3 if self.offered.eventualities else super().calm_period()
 
     def watch_ticks(self, number: int) -> int:
-        """See `SearchProfile.watch_ticks`.
+        """Return for how many ticks swarm schedule `number` continues after liveness is due.
 
-        Every third calm is watched for as long as the scenario lasts, to see slow relapses.
+        Every third schedule that checks liveness continues for longer, to catch conditions that
+        become false again only after a while.
         """
         scenario, has_conditions = self.scenario, bool(self.offered.eventualities)
         if not has_conditions and _LASTING.isdisjoint(self.offered.properties or ()):
             return 0
-        # The time to recover begins only when the last operation has timed out.
+        # The recovery time starts only after the last operation has timed out.
         least = recovery_ticks(scenario) + scenario.operation_timeout + 2
         if number % (3 * self.calm_period()) == 0:
             return max(2 * least, min(scenario.ticks, _MAX_WATCH_TICKS))
         return least if has_conditions else 0
 
     def writes_after_calm(self) -> bool:
-        """Return False if a write may have to wait, since its timeout would prove nothing."""
+        """Return whether clients check progress with writes after the final fault-free period.
+
+        They do not if the node's operations may block, because a timeout would then prove nothing.
+        """
         may_wait = self.offered.may_block or self.offered.waiting
         return "progress" in (self.offered.properties or ()) and not may_wait
 
     def may_limit_lost_state(self) -> bool:
-        """See `SearchProfile.may_limit_lost_state`."""
+        """Return whether the node promises consistency or durability, but uses no disk."""
         has_data = not {*STORE_PROPERTIES}.isdisjoint(self.offered.properties or ())
         return has_data and crash_loses_state(self.scenario)
 
     def listed_properties(self) -> Collection[str]:
-        """See `SearchProfile.listed_properties`."""
+        """Return the node's properties if its class sets `properties` explicitly, else nothing."""
         return () if self._code.cls.properties is None else self.offered.properties or ()
 
     def advise_on_skipped(self, reason: str) -> str:
-        """See `SearchProfile.advise_on_skipped`."""
+        """Return advice on how to avoid schedules being skipped for `reason`, or "".
+
+        `reason` is the name of an exemption.
+        """
         scenario, assumed = self.scenario, self.scenario.assumptions
         if reason == OUTSIDE:
             return "Remove these lines, or drop the assumption with ALLOW."
@@ -108,7 +121,7 @@ class PythonProfile(SearchProfile):
         return ""
 
     def advise_on_unchecked(self, name: str) -> str:
-        """See `SearchProfile.advise_on_unchecked`."""
+        """Suggest removing the unchecked property `name` from `properties`, if the node has it."""
         if name not in (self.offered.properties or ()):
             return ""
         advice = "If the node does not promise it, declare properties = [...] without it."
@@ -117,7 +130,7 @@ class PythonProfile(SearchProfile):
         return advice
 
     def advise_on_tolerance(self) -> str:
-        """See `SearchProfile.advise_on_tolerance`."""
+        """Suggest declaring `tolerates` if peers may crash and the node does not declare it."""
         scenario = self.scenario
         may_crash = scenario.assumptions.most_crashed(scenario.peers) and scenario.peers > 1
         if self.offered.recovery.tolerates or not may_crash:
@@ -125,45 +138,51 @@ class PythonProfile(SearchProfile):
         return "If it has to hold while a peer is down, declare tolerates = 1."
 
     def may_shrink_to(self, variant: Scenario) -> bool:
-        """Return False if the group would lose a `reliable` peer, which the code may name."""
+        """Return False if `variant` removes a peer that the node assumes to be `reliable`.
+
+        The node's code may refer to that peer by its number.
+        """
         needed = max(variant.assumptions.reliable, default=0)
         return variant.peers >= min(needed, self.scenario.peers)
 
     def handlers(self) -> Sequence[str]:
-        """See `SearchProfile.handlers`."""
+        """Return the names of the node's handlers for messages, operations and group changes."""
         optional = [name for name in ("leave", "members_changed") if name in self._code.members]
         of_messages = [f"on_{kind}" for kind in self.message_kinds()]
         return [*of_messages, *self._code.operations, *optional]
 
     def source(self) -> str:
-        """See `SearchProfile.source`."""
+        """Return the node's source code, or "" if it is not available."""
         return self._code.source or ""
 
     def probing(self) -> AbstractContextManager[None]:
-        """See `SearchProfile.probing`."""
+        """Return a context manager that enables branch recording in the node's code."""
         return probing(self._code)
 
     def code_coverage(self, taken: frozenset[int]) -> CodeCoverage:
-        """See `SearchProfile.code_coverage`."""
+        """Return the node's line and condition coverage, given the ids of the branches taken."""
         return code_coverage(self._code, taken) if taken else CodeCoverage()
 
     def kept_settings(self, broken: Violation) -> Collection[str]:
-        """See `SearchProfile.kept_settings`."""
+        """Return the settings that shrinking must keep. For progress, these include the timeout."""
         return (*RELIED_ON, "operation_timeout") if broken.property == "progress" else RELIED_ON
 
     def needs(self, seed: int, broken: Violation) -> list[Need]:
-        """See `SearchProfile.needs`."""
+        """Return the kinds of faults that a finding needs, such as a lost message.
+
+        If it needs no fault, the result may say that it needs a very small group.
+        """
         return needs_of(self.scenario, seed, broken.tick) or [*self._needs_size(seed, broken)]
 
     def advise(self, seed: int, broken: Violation) -> Iterator[str]:
-        """See `SearchProfile.advise`."""
+        """Yield notes if the violation may be due to a lost disk or to a short client timeout."""
         if self.offered.relies_on_disk:
             yield from self._advise_on_disk(seed, broken)
         if broken.property == "progress" and broken.kind not in ("waiting-client", "wrong-answer"):
             yield from self._advise_on_timeout(seed, broken)
 
     def repeat_advice(self) -> str:
-        """See `SearchProfile.repeat_advice`."""
+        """Return advice on how to make a Python node deterministic."""
         return ADVICE
 
     def _advise_on_disk(self, seed: int, broken: Violation) -> Iterator[str]:
@@ -197,7 +216,7 @@ class PythonProfile(SearchProfile):
             yield f"If it need not recover from this, write properties = {others} in its class."
 
     def _needs_size(self, seed: int, broken: Violation) -> Iterator[Need]:
-        """Yield the small group of a run without faults, if it goes well in a larger one."""
+        """Yield a `Need` if a fault-free run fails with one or two peers but passes with more."""
         scenario = self.scenario
         has_faults = any(isinstance(one, Fault) for one in scenario.timeline)
         if has_faults or "peers" in self.offered.assumptions.declared:
@@ -211,6 +230,9 @@ class PythonProfile(SearchProfile):
 
 
 def goes_well(scenario: Scenario, seed: int, broken: Violation) -> bool:
-    """Return whether a run ends without the violation of that property, and not before it."""
+    """Run `scenario`, and return whether the property that `broken` violated now passes.
+
+    A property that had nothing to check passes. One whose verdict is still open does not.
+    """
     verdicts = (one for one in judge_run(scenario, seed) if one.name == broken.property)
     return any(one.standing == "holds" or one.is_unchecked for one in verdicts)

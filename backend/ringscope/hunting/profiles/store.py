@@ -1,10 +1,13 @@
-"""The failure search in the built-in store."""
+"""The search profile for the built-in store."""
 
 from ringscope.hunting.profiles.profile import SearchProfile
 
 
 class StoreProfile(SearchProfile):
-    """The classes of `aimed` know the store better than the swarm does."""
+    """The search profile for the built-in store.
+
+    The swarm is off by default, because the fault classes in `aimed` test this store better.
+    """
 
     unfit_classes = ("swarm",)
     excuses = (
