@@ -130,8 +130,8 @@ class AimedBuilder:
     def hide(self, peer: int, until: int) -> None:
         """Make `peer` unreachable until tick `until`, by pausing or slowing it or its links."""
         outward, inward = (
-            LinkSet((peer,), None, False, "targets"),
-            LinkSet(None, (peer,), False, "sources"),
+            LinkSet((peer,), None, others="targets"),
+            LinkSet(None, (peer,), others="sources"),
         )
         links = self.choose((outward, inward, outward._replace(both=True)))
         late = until - self.now
@@ -188,244 +188,262 @@ class AimedBuilder:
         Each has a random coordinator from `via` and a random kind from `kinds`. From tick `calm`
         on, all operations are reads.
         """
-        for place in range(count):
-            tick = self.now + 1 + (place * ticks + self.randbelow(ticks)) // count
+        for index in range(count):
+            tick = self.now + 1 + (index * ticks + self.randbelow(ticks)) // count
             self.ask(self.choose(kinds) if tick < self.calm else Read, tick, self.choose(via))
 
 
-def _crowd(plan: AimedBuilder) -> None:
+def _crowd(builder: AimedBuilder) -> None:
     """Add a burst of concurrent writes to the key, followed by a steady stream of writes."""
-    homes = plan.sample(plan.members, 1 + plan.randbelow(4))
-    kinds = plan.choose(_CROWDS)
-    spread, apart = 1 + plan.randbelow(2), 1 + plan.randbelow(4)
-    if not plan.randbelow(3):
-        plan.disturb(plan.replicas)
-    for _ in range(3 + plan.randbelow(10)):
-        plan.ask(plan.choose(kinds), plan.now + plan.randbelow(spread), plan.choose(homes))
-    for tick in range(plan.now + apart, plan.calm, apart)[:25]:
-        plan.ask(plan.choose(kinds), tick, plan.choose(homes))
+    homes = builder.sample(builder.members, 1 + builder.randbelow(4))
+    kinds = builder.choose(_CROWDS)
+    spread, apart = 1 + builder.randbelow(2), 1 + builder.randbelow(4)
+    if not builder.randbelow(3):
+        builder.disturb(builder.replicas)
+    for _ in range(3 + builder.randbelow(10)):
+        builder.ask(
+            builder.choose(kinds), builder.now + builder.randbelow(spread), builder.choose(homes)
+        )
+    for tick in range(builder.now + apart, builder.calm, apart)[:25]:
+        builder.ask(builder.choose(kinds), tick, builder.choose(homes))
 
 
-def _rejoin(plan: AimedBuilder) -> None:
+def _rejoin(builder: AimedBuilder) -> None:
     """Stop replicas, and bring them back just after a write that reaches only a bare quorum.
 
     This is repeated three times.
     """
     for _ in range(3):
-        gone = plan.victims(plan.choose((1, 1, 1, 2)))
+        gone = builder.victims(builder.choose((1, 1, 1, 2)))
         for peer in gone:
-            (plan.leave if plan.randbelow(6) else plan.crash)(peer)
-        plan.ask(Create, plan.now + 2)  # A client may have deleted the key.
-        plan.wait(8, 14)
-        reached = plan.write_narrowly()
-        plan.wait(0, plan.choose((1, 4)))
+            (builder.leave if builder.randbelow(6) else builder.crash)(peer)
+        builder.ask(Create, builder.now + 2)  # A client may have deleted the key.
+        builder.wait(8, 14)
+        reached = builder.write_narrowly()
+        builder.wait(0, builder.choose((1, 4)))
         for _ in gone:
-            plan.start()
-        if not plan.randbelow(3):
-            plan.disturb(reached)
-        plan.wait(2, 2)  # By then the peers have joined, and stabilisation begins.
-        if plan.randbelow(3):
-            behind = [peer for peer in plan.replicas if peer not in reached]
+            builder.start()
+        if not builder.randbelow(3):
+            builder.disturb(reached)
+        builder.wait(2, 2)  # By then the peers have joined, and stabilisation begins.
+        if builder.randbelow(3):
+            behind = [peer for peer in builder.replicas if peer not in reached]
             for peer in reached:
-                plan.hinder(peer, behind)
-        plan.wait(1, 3)
-        plan.probe(12, 6, (*gone, None), plan.choose((_PROBES, (Read,), (Read,))))
-        plan.wait(10, 14)
+                builder.hinder(peer, behind)
+        builder.wait(1, 3)
+        builder.probe(12, 6, (*gone, None), builder.choose((_PROBES, (Read,), (Read,))))
+        builder.wait(10, 14)
 
 
-def _exodus(plan: AimedBuilder) -> None:
+def _exodus(builder: AimedBuilder) -> None:
     """Make several peers leave at almost the same time, about as many as the key has replicas."""
-    before, apart = plan.replicas, plan.choose((0, 0, 2))
-    for peer in plan.victims(len(before) + plan.choose((-1, 0, 0, 0, 1, 2))):
-        plan.leave(peer)
-        plan.wait(0, apart)
-    plan.disturb(before)
-    plan.probe(24, 24)
+    before, apart = builder.replicas, builder.choose((0, 0, 2))
+    for peer in builder.victims(len(before) + builder.choose((-1, 0, 0, 0, 1, 2))):
+        builder.leave(peer)
+        builder.wait(0, apart)
+    builder.disturb(before)
+    builder.probe(24, 24)
 
 
-def _growth(plan: AimedBuilder) -> None:
+def _growth(builder: AimedBuilder) -> None:
     """Make two to twelve new peers join at almost the same time."""
-    before, apart = plan.replicas, plan.choose((0, 0, 1))
-    for _ in range(2 + plan.randbelow(11)):
-        plan.start()
-        plan.wait(0, apart)
-    plan.disturb(before)
-    plan.probe(24, 24)
+    before, apart = builder.replicas, builder.choose((0, 0, 1))
+    for _ in range(2 + builder.randbelow(11)):
+        builder.start()
+        builder.wait(0, apart)
+    builder.disturb(before)
+    builder.probe(24, 24)
 
 
-def _turnover(plan: AimedBuilder) -> None:
+def _turnover(builder: AimedBuilder) -> None:
     """Add waves of leaves, crashes and starts, often too close for a hand-over to complete."""
-    for _ in range(2 + plan.randbelow(3)):
-        before = plan.replicas
-        plan.write_narrowly()
-        plan.wait(0, 5)
-        for peer in plan.victims(plan.randbelow(4)):
-            (plan.leave if plan.randbelow(3) else plan.crash)(peer)
-        for _ in range(plan.randbelow(5)):
-            plan.start()
-        plan.disturb(before)
-        plan.probe(9, plan.choose((10, plan.scenario.t_cleanup + 15)))
-        plan.wait(1, plan.choose((6, 25)))
+    for _ in range(2 + builder.randbelow(3)):
+        before = builder.replicas
+        builder.write_narrowly()
+        builder.wait(0, 5)
+        for peer in builder.victims(builder.randbelow(4)):
+            (builder.leave if builder.randbelow(3) else builder.crash)(peer)
+        for _ in range(builder.randbelow(5)):
+            builder.start()
+        builder.disturb(before)
+        builder.probe(9, builder.choose((10, builder.scenario.t_cleanup + 15)))
+        builder.wait(1, builder.choose((6, 25)))
 
 
-def _stranded(plan: AimedBuilder) -> None:
+def _stranded(builder: AimedBuilder) -> None:
     """Restart up to three peers while they are cut off, with clients on both sides of the cut."""
-    peers = plan.victims(1 + plan.randbelow(3))
+    peers = builder.victims(1 + builder.randbelow(3))
     if not peers:
         return
     for peer in peers:
-        plan.crash(peer)
-    until = plan.until(30, 200)
-    plan.faults.append(Cut(plan.now, LinkSet(tuple(sorted(peers)), None, True, "targets"), until))
-    plan.wait(1, plan.choose((5, 5, 30)))
+        builder.crash(peer)
+    until = builder.until(30, 200)
+    links = LinkSet(tuple(sorted(peers)), None, both=True, others="targets")
+    builder.faults.append(Cut(builder.now, links, until))
+    builder.wait(1, builder.choose((5, 5, 30)))
     for _ in peers:
-        plan.start()
-    plan.probe(30, max(until - plan.now, 0) + 15, (*peers, None))
+        builder.start()
+    builder.probe(30, max(until - builder.now, 0) + 15, (*peers, None))
 
 
-def _blackout(plan: AimedBuilder) -> None:
+def _blackout(builder: AimedBuilder) -> None:
     """Crash all peers in the same tick and restart them, usually with their disks."""
-    before, peers = plan.replicas, [*plan.members]
-    keep, apart = plan.choose((True, True, True, None)), plan.choose((0, 0, 3))
+    before, peers = builder.replicas, [*builder.members]
+    keep, apart = builder.choose((True, True, True, None)), builder.choose((0, 0, 3))
     for peer in peers:
-        plan.crash(peer, keep)
-    plan.wait(1, 25)
+        builder.crash(peer, keep)
+    builder.wait(1, 25)
     for _ in peers:
-        plan.start()
-        plan.wait(0, apart)
-    plan.disturb(before)
-    plan.probe(20, 60)
+        builder.start()
+        builder.wait(0, apart)
+    builder.disturb(before)
+    builder.probe(20, 60)
 
 
-def _founding(plan: AimedBuilder) -> None:
+def _founding(builder: AimedBuilder) -> None:
     """Add client operations and crashes in the first ticks, while the group is still forming."""
-    plan.ask(Create, plan.randbelow(4))
-    plan.now = 0
-    for _ in range(plan.choose((1, 1, 2, 2, 3))):
-        if len(plan.members) > 1:
-            peer = plan.choose((plan.members[0], plan.choose(plan.members)))
-            plan.now = max(plan.now + plan.randbelow(6), plan.scenario.start_tick(peer) + 1)
-            plan.crash(peer)
-    plan.probe(6, 12)
-    for _ in range(plan.choose((0, 0, 1, 2))):
-        plan.wait(1, 30)
-        plan.start()
-    plan.probe(12, 80)
+    builder.ask(Create, builder.randbelow(4))
+    builder.now = 0
+    for _ in range(builder.choose((1, 1, 2, 2, 3))):
+        if len(builder.members) > 1:
+            peer = builder.choose((builder.members[0], builder.choose(builder.members)))
+            builder.now = max(
+                builder.now + builder.randbelow(6), builder.scenario.start_tick(peer) + 1
+            )
+            builder.crash(peer)
+    builder.probe(6, 12)
+    for _ in range(builder.choose((0, 0, 1, 2))):
+        builder.wait(1, 30)
+        builder.start()
+    builder.probe(12, 80)
 
 
-def _outage(plan: AimedBuilder) -> None:
+def _outage(builder: AimedBuilder) -> None:
     """Crash most or all peers in quick succession, then start and stop peers at random.
 
     Some peers may never come back.
     """
-    keep, apart = plan.choose((True, True, True, None)), plan.choose((0, 0, 3, 12))
-    for peer in plan.sample(plan.members, len(plan.members) - plan.choose((0, 0, 0, 1, 2))):
-        plan.crash(peer, keep)
-        plan.wait(0, apart)
-        if apart and not plan.randbelow(4):
-            plan.start()
-    plan.wait(1, 10)
-    for _ in range(len(plan.crashed) - plan.choose((0, 1, 1, 1, 2))):
-        plan.start()
-        plan.wait(0, plan.choose((0, 0, 3)))
-    if plan.crashed and len(plan.members) > 1 and not plan.randbelow(4):
-        plan.wait(5, 15)
-        plan.leave(plan.choose(plan.members))
-        plan.wait(5, 15)
-        for peer in plan.crashed:
-            plan.start(peer)
-    for _ in range(plan.randbelow(6)):
-        plan.probe(3, 12)
-        plan.wait(1, plan.choose((4, 20)))
-        match plan.randbelow(8):
-            case 0 | 1 if len(plan.members) > 1:
-                plan.leave(plan.choose(plan.members))
-            case 2 | 3 if plan.members:
-                plan.crash(plan.choose(plan.members), keep)
-            case 4 if plan.crashed:
-                plan.faults.append(Forget(plan.now, plan.choose(plan.crashed)))
+    keep, apart = builder.choose((True, True, True, None)), builder.choose((0, 0, 3, 12))
+    for peer in builder.sample(
+        builder.members, len(builder.members) - builder.choose((0, 0, 0, 1, 2))
+    ):
+        builder.crash(peer, keep)
+        builder.wait(0, apart)
+        if apart and not builder.randbelow(4):
+            builder.start()
+    builder.wait(1, 10)
+    for _ in range(len(builder.crashed) - builder.choose((0, 1, 1, 1, 2))):
+        builder.start()
+        builder.wait(0, builder.choose((0, 0, 3)))
+    if builder.crashed and len(builder.members) > 1 and not builder.randbelow(4):
+        builder.wait(5, 15)
+        builder.leave(builder.choose(builder.members))
+        builder.wait(5, 15)
+        for peer in builder.crashed:
+            builder.start(peer)
+    for _ in range(builder.randbelow(6)):
+        builder.probe(3, 12)
+        builder.wait(1, builder.choose((4, 20)))
+        match builder.randbelow(8):
+            case 0 | 1 if len(builder.members) > 1:
+                builder.leave(builder.choose(builder.members))
+            case 2 | 3 if builder.members:
+                builder.crash(builder.choose(builder.members), keep)
+            case 4 if builder.crashed:
+                builder.faults.append(Forget(builder.now, builder.choose(builder.crashed)))
             case _:
-                plan.start(None if plan.randbelow(4) else plan.newcomer)
-    plan.probe(12, 60)
+                builder.start(None if builder.randbelow(4) else builder.newcomer)
+    builder.probe(12, 60)
 
 
-def _severed(plan: AimedBuilder) -> None:
+def _severed(builder: AimedBuilder) -> None:
     """Cut a link for good while the replicas change, or restart a peer while it is cut off."""
-    if len(plan.members) < 3:
+    if len(builder.members) < 3:
         return
-    if plan.randbelow(3):
-        before = plan.replicas
-        for peer in plan.victims(1):
-            plan.crash(peer)
-        if plan.randbelow(2):
-            plan.start(None if plan.randbelow(2) else plan.newcomer)
-        one = plan.choose([peer for peer in plan.replicas if peer not in before] or plan.replicas)
-        other = plan.choose([peer for peer in (*plan.replicas, *plan.members[:2]) if peer != one])
-        ends = plan.sample((one, other), 2)
-        links = LinkSet((ends[0],), (ends[1],), not plan.randbelow(2))
-        plan.faults.append(Cut(plan.now, links, None))
-        plan.probe(16, plan.scenario.ticks - plan.now - 20, (one, other), (Read,))
+    if builder.randbelow(3):
+        before = builder.replicas
+        for peer in builder.victims(1):
+            builder.crash(peer)
+        if builder.randbelow(2):
+            builder.start(None if builder.randbelow(2) else builder.newcomer)
+        replica = builder.choose(
+            [peer for peer in builder.replicas if peer not in before] or builder.replicas
+        )
+        other = builder.choose(
+            [peer for peer in (*builder.replicas, *builder.members[:2]) if peer != replica]
+        )
+        ends = builder.sample((replica, other), 2)
+        links = LinkSet((ends[0],), (ends[1],), not builder.randbelow(2))
+        builder.faults.append(Cut(builder.now, links, None))
+        builder.probe(16, builder.scenario.ticks - builder.now - 20, (replica, other), (Read,))
         return
-    peer, until = plan.choose(plan.replicas), plan.until(70, 200)
-    plan.faults.append(Cut(plan.now, LinkSet((peer,), None, True, "targets"), until))
-    plan.ask(Update, plan.now + 1, plan.choose([one for one in plan.members if one != peer]))
-    plan.wait(plan.scenario.t_cleanup, plan.scenario.t_cleanup + 20)
-    plan.crash(peer)
-    plan.wait(1, 5)
-    plan.start()
-    plan.probe(20, max(until - plan.now, 0) + 30, (peer, peer, None))
+    peer, until = builder.choose(builder.replicas), builder.until(70, 200)
+    links = LinkSet((peer,), None, both=True, others="targets")
+    builder.faults.append(Cut(builder.now, links, until))
+    builder.ask(
+        Update,
+        builder.now + 1,
+        builder.choose([other for other in builder.members if other != peer]),
+    )
+    builder.wait(builder.scenario.t_cleanup, builder.scenario.t_cleanup + 20)
+    builder.crash(peer)
+    builder.wait(1, 5)
+    builder.start()
+    builder.probe(20, max(until - builder.now, 0) + 30, (peer, peer, None))
 
 
-def _haste(plan: AimedBuilder) -> None:
+def _haste(builder: AimedBuilder) -> None:
     """Crash and restart replicas while writes are in progress.
 
     Schedules of this class usually have a short operation timeout; see `schedules._vary_group`.
     """
-    for _ in range(1 + plan.randbelow(3)):
-        gone = plan.victims(1 + plan.randbelow(2))
-        for kind in plan.sample((Create, Create, Delete, Update), 3):
-            plan.ask(kind, plan.now + plan.randbelow(3))
-        plan.wait(0, 3)
+    for _ in range(1 + builder.randbelow(3)):
+        gone = builder.victims(1 + builder.randbelow(2))
+        for kind in builder.sample((Create, Create, Delete, Update), 3):
+            builder.ask(kind, builder.now + builder.randbelow(3))
+        builder.wait(0, 3)
         for peer in gone:
-            plan.crash(peer)
-        plan.wait(1, 5)
+            builder.crash(peer)
+        builder.wait(1, 5)
         for _ in gone:
-            plan.start()
-        plan.wait(2, 6)
+            builder.start()
+        builder.wait(2, 6)
 
 
-def _survivor(plan: AimedBuilder) -> None:
+def _survivor(builder: AimedBuilder) -> None:
     """Make one replica unreachable while all other peers restart and accept a write without it.
 
     The replica then returns with an outdated ring and copy, and most of the next clients use it.
     """
-    if len(plan.members) < 3:
+    if len(builder.members) < 3:
         return
-    peer = plan.choose(plan.replicas)
-    others = [one for one in plan.members if one != peer]
-    until = plan.until(10, plan.choose((30, 60, 60)))
-    plan.hide(peer, until)
-    plan.wait(0, plan.choose((2, 2, 8)))
-    keep, apart = plan.choose((True, True, True, True, None)), plan.choose((0, 0, 2))
-    for one in others:
-        plan.crash(one, keep)
-    plan.wait(1, 3)
+    peer = builder.choose(builder.replicas)
+    others = [other for other in builder.members if other != peer]
+    until = builder.until(10, builder.choose((30, 60, 60)))
+    builder.hide(peer, until)
+    builder.wait(0, builder.choose((2, 2, 8)))
+    keep, apart = builder.choose((True, True, True, True, None)), builder.choose((0, 0, 2))
+    for other in others:
+        builder.crash(other, keep)
+    builder.wait(1, 3)
     for _ in others:
-        plan.start()
-        plan.wait(0, apart)
-    plan.probe(2, max(1, until - plan.now), others)
-    plan.now = max(plan.now, until - plan.choose(range(6, 16)))
-    writer = plan.choose(others)
-    if plan.randbelow(4):  # Make a second replica miss the write.
-        missing = plan.choose([one for one in plan.replicas if one not in (peer, writer)] or others)
+        builder.start()
+        builder.wait(0, apart)
+    builder.probe(2, max(1, until - builder.now), others)
+    builder.now = max(builder.now, until - builder.choose(range(6, 16)))
+    writer = builder.choose(others)
+    if builder.randbelow(4):  # Make a second replica miss the write.
+        missing = builder.choose(
+            [other for other in builder.replicas if other not in (peer, writer)] or others
+        )
         if missing != writer:
-            plan.faults.append(
-                Cut(plan.now, LinkSet((writer,), (missing,), True), plan.until(18, 30))
+            builder.faults.append(
+                Cut(builder.now, LinkSet((writer,), (missing,), both=True), builder.until(18, 30))
             )
-    plan.ask(plan.choose(_WRITES), plan.now, writer)
-    plan.now = max(plan.now, until - 1)
-    plan.probe(8, 8, (peer, peer, None), plan.choose((_PROBES, (Read,))))
-    plan.probe(8, 40)
+    builder.ask(builder.choose(_WRITES), builder.now, writer)
+    builder.now = max(builder.now, until - 1)
+    builder.probe(8, 8, (peer, peer, None), builder.choose((_PROBES, (Read,))))
+    builder.probe(8, 40)
 
 
 #: Maps the name of each fault class to the function that generates its actions.
@@ -457,15 +475,15 @@ def aimed_actions(
 
     The faults come first in the list, followed by at most `operations` client operations.
     """
-    plan = AimedBuilder(scenario, randbelow, at)
-    plan.ask(Create, plan.now)
+    builder = AimedBuilder(scenario, randbelow, at)
+    builder.ask(Create, builder.now)
     # The key must be available again at the end, long after the last fault.
     last = scenario.ticks - scenario.operation_timeout - 1
-    plan.ask(Read, last - 5)
-    plan.ask(Update, last)
-    plan.wait(5, 12)
+    builder.ask(Read, last - 5)
+    builder.ask(Update, last)
+    builder.wait(5, 12)
     if not randbelow(3):
-        plan.write_narrowly()
-        plan.wait(0, 6)
-    AIMED[faults](plan)
-    return [*plan.faults, *plan.operations[:operations]]
+        builder.write_narrowly()
+        builder.wait(0, 6)
+    AIMED[faults](builder)
+    return [*builder.faults, *builder.operations[:operations]]

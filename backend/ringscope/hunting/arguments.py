@@ -20,8 +20,10 @@ def read_names(parameter: str, given: Names) -> tuple[str, ...]:
     Raises `ScenarioError`, which names `parameter`, if `given` contains anything but strings.
     """
     texts = [*given] if isinstance(given, Iterable) and not isinstance(given, str) else [given]
-    if others := [one for one in texts if not isinstance(one, str)]:
-        raise ScenarioError(f"{parameter} takes a name or a list of names, found {others[0]!r}")
+    if non_strings := [text for text in texts if not isinstance(text, str)]:
+        raise ScenarioError(
+            f"{parameter} takes a name or a list of names, found {non_strings[0]!r}"
+        )
     names = (name.strip().lower() for text in texts for name in text.split(","))
     return tuple(filter(None, names))
 

@@ -58,7 +58,9 @@ def course_schedule(
         victims += [
             1 + randbelow(scenario.peers) for _ in range(randbelow(scenario.peers // 2 or 1))
         ]
-        actions: list[Action] = [Fail(crash + randbelow(2) * randbelow(30), one) for one in victims]
+        actions: list[Action] = [
+            Fail(crash + randbelow(2) * randbelow(30), peer) for peer in victims
+        ]
         if is_lossy:
             actions.append(Drop(start // 2, _LOSS, until=crash + 50))
         end = crash + 50 + limits.members
@@ -83,9 +85,11 @@ def course_schedule(
             during = range(end, end + APART)
         actions += _clients(keys, start, during, scenario, randbelow)
     end += 2 * APART + scenario.operation_timeout
-    is_own = scenario.timeline or scenario.has_course_schedule
-    longer = scenario.with_(ticks=max(end, scenario.ticks) if is_own else end)
-    return longer.with_actions(one_at_a_time(sorted(actions, key=lambda one: one.tick), scenario))
+    has_user_actions = scenario.timeline or scenario.has_course_schedule
+    longer = scenario.with_(ticks=max(end, scenario.ticks) if has_user_actions else end)
+    return longer.with_actions(
+        one_at_a_time(sorted(actions, key=lambda action: action.tick), scenario)
+    )
 
 
 def one_at_a_time(actions: Iterable[Action], scenario: Scenario) -> Iterator[Action]:
@@ -94,9 +98,11 @@ def one_at_a_time(actions: Iterable[Action], scenario: Scenario) -> Iterator[Act
     An operation is dropped if it is within `APART` ticks of another one on the same key. A second
     create of a key becomes an update. The operations already in `scenario` count too.
     """
-    own = [one for one in scenario.timeline if isinstance(one, ClientOperation)]
-    created = {one.key for one in own if isinstance(one, Create)}
-    used = {(one.key, one.tick) for one in own}
+    existing = [
+        operation for operation in scenario.timeline if isinstance(operation, ClientOperation)
+    ]
+    created = {operation.key for operation in existing if isinstance(operation, Create)}
+    used = {(operation.key, operation.tick) for operation in existing}
     for action in actions:
         if isinstance(action, ClientOperation):
             key, tick = action.key, action.tick
@@ -112,8 +118,14 @@ def one_at_a_time(actions: Iterable[Action], scenario: Scenario) -> Iterator[Act
 
 def is_contended(scenario: Scenario) -> bool:
     """Return whether any two operations on the same key are fewer than `APART` ticks apart."""
-    used = sorted((a.key, a.tick) for a in scenario.timeline if isinstance(a, ClientOperation))
-    return any(one[0] == two[0] and two[1] - one[1] < APART for one, two in pairwise(used))
+    used = sorted(
+        (action.key, action.tick)
+        for action in scenario.timeline
+        if isinstance(action, ClientOperation)
+    )
+    return any(
+        first[0] == second[0] and second[1] - first[1] < APART for first, second in pairwise(used)
+    )
 
 
 def _some_keys(

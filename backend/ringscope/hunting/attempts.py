@@ -59,23 +59,27 @@ def find_violation(
             it.
     """
     if reached is None:
-        broken = first_violation(scenario, seed, promise, drive, is_lean=is_lean)
-        return None if broken and _is_in_sound_store(scenario, seed, promise) else broken
+        violation = first_violation(scenario, seed, promise, drive, is_lean=is_lean)
+        return None if violation and _is_in_sound_store(scenario, seed, promise) else violation
     checks: list[RunCheck] = []
-    broken = first_violation(scenario, seed, promise, drive, *reached.notes, is_lean, checks.extend)
-    if broken and _is_in_sound_store(scenario, seed, promise):
-        broken = None
-    _count_checks(checks, broken, reached)
-    return broken
+    violation = first_violation(
+        scenario, seed, promise, drive, *reached.notes, is_lean, checks.extend
+    )
+    if violation and _is_in_sound_store(scenario, seed, promise):
+        violation = None
+    _count_checks(checks, violation, reached)
+    return violation
 
 
-def _count_checks(checks: Sequence[RunCheck], broken: Violation | None, reached: Reached) -> None:
+def _count_checks(
+    checks: Sequence[RunCheck], violation: Violation | None, reached: Reached
+) -> None:
     """Add the checks of one run to `reached`.
 
     If `broken` is None, a violated check was not confirmed, so it counts as not checked at all.
     """
     reached.checks.add_run(
-        RunCheck(check.name) if check.is_violated and not broken else check for check in checks
+        RunCheck(check.name) if check.is_violated and not violation else check for check in checks
     )
 
 
@@ -99,14 +103,16 @@ def attempt(
     drawn = _draw(plan, number)
     if isinstance(drawn, Schedule):
         drive = _driver(drawn, number, reached)
-        broken = find_violation(drawn.scenario, drawn.seed, promise, drive, reached, is_lean=True)
-        return drawn, Violated(number, drawn.faults, broken, *drawn[:2]) if broken else None
+        violation = find_violation(
+            drawn.scenario, drawn.seed, promise, drive, reached, is_lean=True
+        )
+        return drawn, Violated(number, drawn.faults, violation, *drawn[:2]) if violation else None
     checks: list[RunCheck] = []
-    if broken := _play_swarm(drawn, number, promise, reached, checks):
+    if violation := _play_swarm(drawn, number, promise, reached, checks):
         with until(inf):  # Ignore the time limit, so that the violation is not lost.
-            broken = _confirm(plan, drawn, number, promise, broken)
-    _count_checks(checks, broken, reached)
-    return drawn, Violated(number, SWARM, broken, drawn.played, number) if broken else None
+            violation = _confirm(plan, drawn, number, promise, violation)
+    _count_checks(checks, violation, reached)
+    return drawn, Violated(number, SWARM, violation, drawn.played, number) if violation else None
 
 
 def _confirm(
@@ -118,14 +124,14 @@ def _confirm(
     """
     # The rerun takes precedence. If it passes, we report `seen`, and the finding is later marked as
     # not repeatable.
-    broken = first_violation(swarm.played, number, promise)
+    violation = first_violation(swarm.played, number, promise)
     # The exception is a false alarm caused by replayed messages. They postpone the deadline for
     # liveness, but the properties see them only in the rerun.
-    if not broken and swarm.replayed and seen.property in _TIMED:
+    if not violation and swarm.replayed and seen.property in _TIMED:
         again = cast(Swarm, _draw(plan, number))
         if _play_swarm(again, number, promise, Reached(), []) == seen:
             return None
-    return None if _is_in_sound_store(swarm.played, number, promise) else broken or seen
+    return None if _is_in_sound_store(swarm.played, number, promise) else violation or seen
 
 
 def _play_swarm(

@@ -21,17 +21,19 @@ def doubtful_reads(
     """
     tables = {node.id: _tables(node) for node in nodes if node.id in peers}
     for key in keys:
-        opinions: dict[str | None, int] = {}
+        peer_by_value: dict[str | None, int] = {}
         for peer in peers:
             # We call the methods of `dict` directly, so that a node's `store` records no access.
-            entries = (dict.get(one, key) for one in tables.get(peer, ()) if key in dict.keys(one))
-            opinions.setdefault(next(map(describe, entries), None), peer)
-        if None in opinions:
-            yield key, opinions[None]
-        elif len(opinions) > 1:
-            yield from ((key, peer) for peer in opinions.values())
+            entries = (
+                dict.get(table, key) for table in tables.get(peer, ()) if key in dict.keys(table)
+            )
+            peer_by_value.setdefault(next(map(describe, entries), None), peer)
+        if None in peer_by_value:
+            yield key, peer_by_value[None]
+        elif len(peer_by_value) > 1:
+            yield from ((key, peer) for peer in peer_by_value.values())
 
 
 def _tables(node: Node) -> list[dict[Any, Any]]:
-    places = node.store, *vars(node).values(), node.disk, *dict.values(node.disk)
-    return [one for one in places if isinstance(one, dict)]
+    candidates = node.store, *vars(node).values(), node.disk, *dict.values(node.disk)
+    return [value for value in candidates if isinstance(value, dict)]

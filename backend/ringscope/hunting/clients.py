@@ -92,21 +92,21 @@ class Clients:
         operations: int,
     ) -> None:
         self._cluster, self._actions, self._dice = cluster, actions, dice
-        offered = cluster.capabilities
+        capabilities = cluster.capabilities
         self.absent: dict[int, int] = {}
         self.cut_off: dict[int, int] = {}
         self.leaders: Sequence[int] | None = None
         self._peers = [*range(1, cluster.size + 1)]  # The candidates for coordinator.
         self._last_peers = [*self._peers]
-        self._left = operations if offered.has_clients else 0
+        self._left = operations if capabilities.has_clients else 0
         # Operations reserved for `close`.
         self._closing = min(max(cluster.size, 4), 6, self._left // 2)
-        self._workload = workload = offered.workload
+        self._workload = workload = capabilities.workload
         self._draws = Draws(workload, dice.randbelow(1 << 30)) if workload else None
-        writes = [kind for kind in dice.choose(_MIXES) if offered.handles(kind.kind)]
+        writes = [kind for kind in dice.choose(_MIXES) if capabilities.handles(kind.kind)]
         self._writes = writes or [Create]
         # If a key can be written only once, as in Paxos, only its first few operations matter.
-        is_once = offered.handles("create") and not offered.handles("update")
+        is_once = capabilities.handles("create") and not capabilities.handles("update")
         self._per_key = dice.choose((2, 3, 3, 4) if is_once else (3, 6, 1000, 1000))
         self._reads = dice.choose((0, 20, 40) if is_once else (20, 50, 50, 75))  # percent
         self._burst = self._per_key if is_once else dice.choose((1, 2, 3, 4))
@@ -140,7 +140,7 @@ class Clients:
         """Apply the client settings of `tactic`, and spread its load over the ticks to `until`."""
         self._checks, self._eager = tactic.checks, tactic.eager
         self._audits, self._regroups = tactic.audits, tactic.regroups
-        self.servers = [self._last_peers[place] for place in triggers.servers]
+        self.servers = [self._last_peers[index] for index in triggers.servers]
         self._regrouping = triggers.regrouping
         if tactic.fresh_keys and not self._is_once:
             self._per_key = 1
@@ -217,12 +217,14 @@ class Clients:
     def _insist(self, errand: _Errand) -> None:
         if not (peers := [*filter(self.can_ask, errand.peers)]):
             return
-        leaders = peers if self.leaders is None else [one for one in peers if one in self.leaders]
+        leaders = (
+            peers if self.leaders is None else [peer for peer in peers if peer in self.leaders]
+        )
         now = self._cluster.tick
         if not (leaders or errand.new_leader) and now < errand.due + 2 * self._retry:
             return  # Operations are limited, so wait a while for a leader.
-        replicas = [one for one in peers if one not in self.servers]
-        leaders = [one for one in leaders if one in replicas] or replicas
+        replicas = [peer for peer in peers if peer not in self.servers]
+        leaders = [peer for peer in leaders if peer in replicas] or replicas
         peer = self._dice.choose(leaders if leaders and self._dice.chance(75) else peers)
         peer, errand.new_leader = errand.new_leader if errand.new_leader in peers else peer, None
         errand.due = now + self._retry
@@ -330,9 +332,9 @@ class Clients:
         The request usually names a peer on the other side of the current fault. If each side
         removes the other, two quorums can form.
         """
-        apart, group = {*self._cut_off()}, {*self._last_peers}
-        beyond = group - apart if peer in apart else apart
-        named = beyond if beyond and self._dice.chance(75) else group
+        cut_off, group = {*self._cut_off()}, {*self._last_peers}
+        other_side = group - cut_off if peer in cut_off else cut_off
+        named = other_side if other_side and self._dice.chance(75) else group
         for _ in range(2 * _ATTEMPTS):
             drawn = draws.draw(self._cluster.tick, peer, key)
             if drawn.kind in self._regrouping and _numbers_in(drawn) & named:
@@ -350,9 +352,12 @@ class Clients:
         Such writes may change the group's membership. The result is based on a random sample, and
         is empty if all kinds of writes look like this.
         """
-        writes, group = [one for one in self._sample(100) if one.writes], {*self._last_peers}
-        others = {one.kind for one in writes if not set() < _numbers_in(one) <= group}
-        return sorted({one.kind for one in writes} - others) if others else []
+        writes, group = (
+            [request for request in self._sample(100) if request.writes],
+            {*self._last_peers},
+        )
+        others = {request.kind for request in writes if not set() < _numbers_in(request) <= group}
+        return sorted({request.kind for request in writes} - others) if others else []
 
     def probes(self) -> list[ClientOperation]:
         """Return one operation of each kind, to check progress in a workload that has no read.
@@ -362,7 +367,9 @@ class Clients:
         """
         if self._read("k0", 1) or not self._last_peers:
             return []
-        probes: list[ClientOperation] = [*{one.kind: one for one in self._sample(30)}.values()]
+        probes: list[ClientOperation] = [
+            *{request.kind: request for request in self._sample(30)}.values()
+        ]
         return probes if len(probes) <= self._left else []
 
     def last_writes(self, most: int) -> list[ClientOperation]:
@@ -409,9 +416,9 @@ class Clients:
             keys = self._dice.sample(self._keys, self._closing) or ["k0"]
             for key, peer in doubts:
                 self._inject(self._read(key, peer))
-        for place in range(max(len(peers), len(keys)) if peers else 0):
-            peer = peers[place % len(peers)]
-            if read := self._read(keys[place % len(keys)], peer):
+        for index in range(max(len(peers), len(keys)) if peers else 0):
+            peer = peers[index % len(peers)]
+            if read := self._read(keys[index % len(keys)], peer):
                 self._inject(read)
             else:
                 self.ask_at(peer)

@@ -78,7 +78,7 @@ class _Composer:
             self._inside = 100
 
     def _weighted(self, weights: Mapping[T, int]) -> T:
-        return self._dice.choose([one for one, weight in weights.items() for _ in range(weight)])
+        return self._dice.choose([item for item, weight in weights.items() for _ in range(weight)])
 
     def tactic(self) -> Tactic:
         """Draw the phases, the background faults and the client settings of the tactic."""
@@ -129,8 +129,8 @@ class _Composer:
 
     def _target(self, fault: FaultName) -> Target:
         dice = self._dice
-        leaders = 80 if not self._spares_servers else 65 if self._triggers.prominent else 40
-        target = Target("leader" if dice.chance(leaders) else "follower")
+        leader_percent = 80 if not self._spares_servers else 65 if self._triggers.prominent else 40
+        target = Target("leader" if dice.chance(leader_percent) else "follower")
         if fault == "reboot":
             return target._replace(company=dice.choose(("alone", "alone", "majority", "all")))
         # An even split is mainly useful around a leader or with servers. Otherwise neither half
@@ -146,7 +146,7 @@ class _Composer:
         may_serve = target.peer == "leader" or not self._triggers.prominent
         inside = self._writes() if may_serve and dice.chance(self._inside) else 0
         outside = 0 if dice.chance(self._without_writes) else self._writes()
-        return Sides(inside, True, outside, dice.chance(self._reads))
+        return Sides(inside, burst=True, outside=outside, reads_first=dice.chance(self._reads))
 
     def _writes(self) -> int:
         dice = self._dice

@@ -63,7 +63,7 @@ class Confinement:
         self._group = set(range(1, scenario.peers + 1))
         self._crashed: set[int] = set()
         self._lasting: list[tuple[Fault, int | None]] = []  # Each fault with its end tick.
-        self._own = [one for one in scenario.timeline if isinstance(one, Fault)]
+        self._own = [action for action in scenario.timeline if isinstance(action, Fault)]
 
     def confine(self, actions: Iterable[Action]) -> list[Action]:
         """Return `actions` with each forbidden fault weakened, replaced or removed.
@@ -72,9 +72,11 @@ class Confinement:
         """
         if self._is_free:
             return [*actions]
-        planned = sorted(self.with_substitutes(actions), key=lambda one: one.tick)
-        admitted = (self.admit(one) if isinstance(one, Fault) else one for one in planned)
-        return [one for one in admitted if one]
+        planned = sorted(self.with_substitutes(actions), key=lambda action: action.tick)
+        admitted = (
+            self.admit(action) if isinstance(action, Fault) else action for action in planned
+        )
+        return [action for action in admitted if action]
 
     def with_substitutes(self, actions: Iterable[Action]) -> Iterator[Action]:
         """Yield `actions`, replacing each network fault that cannot be weakened by random clogs.
@@ -143,8 +145,8 @@ class Confinement:
         assumed, size = self._assumed, len(self._group)
         match fault:
             case Fail():
-                has_room = len(self._crashed | {fault.peer}) <= assumed.most_crashed(size)
-                return has_room and self.may_ever_crash(fault.peer)
+                is_within_limit = len(self._crashed | {fault.peer}) <= assumed.most_crashed(size)
+                return is_within_limit and self.may_ever_crash(fault.peer)
             case StepCrash():
                 return assumed.partial_steps and self._may_change_peers(Fail(0, fault.sender))
             case Restart():
@@ -159,8 +161,8 @@ class Confinement:
                 return assumed.restarts
             case Join() | Leave():
                 size = len(self._group ^ {fault.peer})
-                has_room = len(self._crashed) <= assumed.most_crashed(size)
-                return has_room and assumed.nearest_size(size) == size
+                is_within_limit = len(self._crashed) <= assumed.most_crashed(size)
+                return is_within_limit and assumed.nearest_size(size) == size
         return True
 
     def _record(self, fault: Fault) -> None:
@@ -182,14 +184,14 @@ class Confinement:
                 pass
 
 
-def _shortened(fault: LastingFault, most: int, ticks: int) -> LastingFault:
+def _shortened(fault: LastingFault, most: int, run_ticks: int) -> LastingFault:
     """Return a copy of `fault` that delays nothing by more than `most` ticks."""
     if isinstance(fault, Slow):
         return fault.replace(every=most + 1)
     for name in ("ticks", "by", "after"):
         if span := vars(fault).get(name):
             return fault.replace(**{name: (min(span[0], most), most)})
-    return fault.replace(until=min(fault.tick + most, ticks))
+    return fault.replace(until=min(fault.tick + most, run_ticks))
 
 
 def ruled_out_by(fault: Fault, assumed: Assumptions) -> str:

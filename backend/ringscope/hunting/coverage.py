@@ -80,7 +80,7 @@ class Reached:
     def add_excused(self, violations: Sequence[Violation]) -> None:
         """Count a run whose `violations` all have an exemption."""
         self.excused += 1
-        self.excuses.update({one.excuse_name: 1 for one in violations})
+        self.excuses.update({violation.excuse_name: 1 for violation in violations})
 
     def add(self, later: "Reached") -> None:
         """Merge the coverage of `later` runs into this object."""
@@ -144,7 +144,7 @@ class CoverageWatcher:
                 has_changed = has_changed or node is not last or candidates != before
         if has_changed:
             self._update_roles([node.id for node in nodes])
-        self._current_kinds.add(frozenset([one[2].kind for one in sent]))
+        self._current_kinds.add(frozenset([envelope[2].kind for envelope in sent]))
 
     def _update_roles(self, peers: Sequence[int]) -> None:
         roles = {peer: tuple(chain(*starmap(_role, self._known[peer][2]))) for peer in peers}
@@ -294,8 +294,8 @@ def coverage_of(
     assigned = _assigned_roles(profile.source())
     roles = [role for role in assigned if role.partition(" = ")[0] in attributes]
     recent = numbers[len(numbers) * 3 // 4 :]
-    offered = scenario.capabilities
-    invariants = () if Invariant.name in offered.flawed_claims else offered.invariants
+    capabilities = scenario.capabilities
+    invariants = () if Invariant.name in capabilities.flawed_claims else capabilities.invariants
     coverage = Coverage(
         len(numbers),
         Covered.of(reached.handlers, profile.handlers()),
@@ -308,7 +308,7 @@ def coverage_of(
         excuses=dict(reached.excuses.most_common()),
         unchecked=[name for name, runs in reached.unchecked.items() if runs >= len(numbers)],
         code=profile.code_coverage(frozenset(reached.branches)),
-        unchanged=[one for n, one in enumerate(invariants) if n not in reached.at_stake],
+        unchanged=[text for n, text in enumerate(invariants) if n not in reached.at_stake],
     )
     lines = [*_lines(coverage, len(recent)), *_within(scenario)]
     if sizes := sorted(reached.failing_sizes):
@@ -328,11 +328,15 @@ def _within(scenario: Scenario) -> Iterator[str]:
 
 
 def _lines(coverage: Coverage, recent: int) -> Iterator[str]:
-    sorts = {"Handlers": coverage.handlers, "Roles": coverage.roles, "Messages": coverage.messages}
-    for title, one in sorts.items():
-        never = f" Never: {join_words(one.never, _NAMED)}." if one.never else ""
-        if one.reached or never:
-            yield f"{title} reached: {join_words(one.reached, _NAMED) or 'none'}.{never}"
+    sections = {
+        "Handlers": coverage.handlers,
+        "Roles": coverage.roles,
+        "Messages": coverage.messages,
+    }
+    for title, names in sections.items():
+        never = f" Never: {join_words(names.never, _NAMED)}." if names.never else ""
+        if names.reached or never:
+            yield f"{title} reached: {join_words(names.reached, _NAMED) or 'none'}.{never}"
     states, last = pluralize(coverage.states, "abstract state"), pluralize(recent, "schedule")
     if coverage.recent_states:
         yield (
@@ -346,9 +350,12 @@ def _lines(coverage: Coverage, recent: int) -> Iterator[str]:
 @lru_cache(maxsize=8)
 def _assigned_roles(source: str) -> Sequence[str]:
     """Return the roles that `source` assigns as literals, as in `self.role = "leader"`."""
-    assignments = (one for one in ast.walk(ast.parse(source)) if isinstance(one, ast.Assign))
+    assignments = (node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.Assign))
     return [
-        role for one in assignments for target in one.targets for role in _roles(target, one.value)
+        role
+        for assignment in assignments
+        for target in assignment.targets
+        for role in _roles(target, assignment.value)
     ]
 
 
@@ -357,8 +364,8 @@ def _roles(target: ast.expr, value: ast.expr) -> Iterator[str]:
         case ast.Tuple(elts=targets), ast.Tuple(elts=values):
             for pair in zip(targets, values, strict=False):
                 yield from _roles(*pair)
-        case _, ast.IfExp(body=one, orelse=other):
-            yield from (*_roles(target, one), *_roles(target, other))
+        case _, ast.IfExp(body=body, orelse=other):
+            yield from (*_roles(target, body), *_roles(target, other))
         case ast.Attribute(attr=name), ast.Constant(value=str() | bool() as word):
             yield from _role(name, word)
         case ast.Attribute(attr=name), ast.Attribute(value=ast.Name(id=enum), attr=word):

@@ -51,30 +51,32 @@ def judge_finding(
         name: The property that was violated at `tick`.
         excuse: The sentence of the exemption that applies to the violation, if any.
     """
-    calls, limits = (
+    tracker, limits = (
         HandlerTracker(range(scenario.first_client_tick, tick + 1)),
         CourseLimits(scenario),
     )
-    for computed in calls.ticks(RunInputs.of(scenario, seed).rerun(checkpoints=False), tick + 1):
+    for computed in tracker.ticks(RunInputs.of(scenario, seed).rerun(checkpoints=False), tick + 1):
         for event in computed.events:
             limits.on_event(event)
-    made = calls.calls(0, tick)
-    faults = [one for one in scenario.timeline if isinstance(one, Fault)]
+    made = tracker.calls(0, tick)
+    faults = [action for action in scenario.timeline if isinstance(action, Fault)]
     is_mixed_up = False
     if name == "consistency":
         yield from filter(None, [_stale_copy(made), _answer(made, tick)])
         is_mixed_up = _is_mixed_up(scenario, made)
-    if beyond := [one.verb() for one in faults if not isinstance(one, (Fail, Crash, *_LOSSES))]:
-        verbs = join_words(dict.fromkeys(beyond))
+    if extra_verbs := [
+        fault.verb() for fault in faults if not isinstance(fault, (Fail, Crash, *_LOSSES))
+    ]:
+        verbs = join_words(dict.fromkeys(extra_verbs))
         yield f"The assignment does not ask for this: its tests do without {verbs}."
-        if any(isinstance(one, _DUPLICATES) for one in faults):
+        if any(isinstance(fault, _DUPLICATES) for fault in faults):
             yield "If a message carries a pointer, its duplicate may use memory that is freed."
     elif name != "consistency" or is_mixed_up:
         demand = "a read has to give a value of its own key" if is_mixed_up else _DEMANDS[name]
         yield excuse or f"{_BROKEN}: {demand}."
         if name in ("replicas", "completeness", "agreement"):
             yield "If your code only needs more time, search in a scenario with a larger T_CLEANUP."
-    elif any(isinstance(one, _LOSSES) for one in faults):
+    elif any(isinstance(fault, _LOSSES) for fault in faults):
         yield _ALLOWED.format("a replica that has missed a message cannot be told from the others")
     elif limits.racing():
         yield _ALLOWED.format("re-replication can undo or miss an operation of the same moment")
@@ -86,15 +88,23 @@ def judge_finding(
 
 def _is_mixed_up(scenario: Scenario, calls: Sequence[HandlerCall]) -> bool:
     """Return whether an operation succeeded with a value that no client wrote to its key."""
-    written = {(a.key, a.value) for a in scenario.timeline if isinstance(a, ClientOperation)}
-    ends = (one for call in calls for one in call.events if isinstance(one, OperationEnded))
-    return any(one.outcome == "success" and (one.key, one.value) not in written for one in ends)
+    written = {
+        (action.key, action.value)
+        for action in scenario.timeline
+        if isinstance(action, ClientOperation)
+    }
+    ends = (event for call in calls for event in call.events if isinstance(event, OperationEnded))
+    return any(end.outcome == "success" and (end.key, end.value) not in written for end in ends)
 
 
 def _stale_copy(calls: Sequence[HandlerCall]) -> str:
     """Describe the last time that stabilisation stored an outdated copy, or return ""."""
-    stored = [(call, one) for call in calls for one in call.events if isinstance(one, CopyStored)]
-    newest = {one.key: one.version for _, one in sorted(stored, key=lambda pair: pair[1].version)}
+    stored = [
+        (call, event) for call in calls for event in call.events if isinstance(event, CopyStored)
+    ]
+    newest = {
+        copy.key: copy.version for _, copy in sorted(stored, key=lambda pair: pair[1].version)
+    }
     for call, copy in reversed(stored):
         if copy.cause == "stabilisation" and copy.version < newest[copy.key] and call.cause:
             sent = call.cause
@@ -109,7 +119,7 @@ def _stale_copy(calls: Sequence[HandlerCall]) -> str:
 def _answer(calls: Sequence[HandlerCall], tick: int) -> str:
     """Describe the handler and message that produced the last answer in `tick`, or return ""."""
     for call in reversed(calls):
-        if call.tick == tick and any(isinstance(one, OperationEnded) for one in call.events):
+        if call.tick == tick and any(isinstance(event, OperationEnded) for event in call.events):
             text = f"Peer {call.peer} logged its result in {call.name}"
             if call.handled is None:
                 return f"{text}, not on any one message."

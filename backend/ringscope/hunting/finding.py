@@ -77,24 +77,24 @@ def make_finding(
     violated = f"{broken.property.capitalize()} is violated at tick {broken.tick}."
     verdict = broken.text if broken.property in ALWAYS_COUNTED else f"{violated} {broken.text}"
     excuse = broken.excuse and f"No guarantee covers this: {broken.excuse}"
-    told = Remarks() if caveat else profile.explain(seed, broken)
+    notes = Remarks() if caveat else profile.explain(seed, broken)
     lines = scenario.text.splitlines()
-    rules = "".join(f"{line}\n" for line in lines if not line.startswith("AT "))
+    settings = "".join(f"{line}\n" for line in lines if not line.startswith("AT "))
     timeline = "".join(f"{line}\n" for line in lines if line.startswith("AT "))
-    rules = with_value(with_value(rules, "SEED", str(seed)), "RULES", str(scenario.rules))
+    settings = with_value(with_value(settings, "SEED", str(seed)), "RULES", str(scenario.rules))
     wrapped = partial(wrap, width=_WIDTH, break_on_hyphens=profile.breaks_on_hyphens)
 
-    def with_head(*remarks: str) -> str:
-        head = "".join(f"# {line}\n" for text in remarks for line in wrapped(text))
-        return f"{head}{rules}\n{timeline}"
+    def with_head(*paragraphs: str) -> str:
+        head = "".join(f"# {line}\n" for text in paragraphs for line in wrapped(text))
+        return f"{head}{settings}\n{timeline}"
 
     replay = scenario.capabilities.words.replay
-    conf = with_head(verdict, excuse, *told.steps, *told.judged, *advice, replay)
-    summary = with_head(*dict.fromkeys([told.headline, verdict]), excuse, *told.judged, *advice)
+    conf = with_head(verdict, excuse, *notes.steps, *notes.judged, *advice, replay)
+    summary = with_head(*dict.fromkeys([notes.headline, verdict]), excuse, *notes.judged, *advice)
     keys = {action.key for action in scenario.timeline if isinstance(action, ClientOperation)}
     key = keys.pop() if len(keys) == 1 else ""
     actions = [*map(str, scenario.timeline)]
-    names = [one.name for one in needs if not one.is_refuted]
+    names = [need.name for need in needs if not need.is_refuted]
     return Finding(
         broken, conf, run_id(scenario, seed), key, schedule, faults, actions, names, advice, summary
     )

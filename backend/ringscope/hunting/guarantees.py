@@ -51,7 +51,7 @@ from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.play import EventDispatcher, deferred_gc, play
 
 #: The properties of users' nodes whose violations count even if they have an exemption.
-ALWAYS_COUNTED = tuple(one.name for one in NODE_PROPERTIES)
+ALWAYS_COUNTED = tuple(prop.name for prop in NODE_PROPERTIES)
 #: The properties that count as unchecked while the nodes are idle and change no variable.
 _OF_VARIABLES = ("code", "invariant", "eventually")
 #: The properties whose verdict is about one key, and the maximum number of exempted keys that are
@@ -73,7 +73,7 @@ def violation_kind(broken: Violation) -> tuple[str, str, bool]:
 
 def read_promise(promise: Names, scenario: Scenario) -> tuple[str, ...]:
     """Parse a list of property names. Raise `ScenarioError` if `scenario` lacks one of them."""
-    names, known = read_names("promise", promise), [one.name for one in properties_of(scenario)]
+    names, known = read_names("promise", promise), [prop.name for prop in properties_of(scenario)]
     if unknown := [name for name in names if name not in known]:
         of = f" of {scenario.capabilities.name}" if scenario.node else ""
         raise ScenarioError(
@@ -115,30 +115,36 @@ def first_violation(
         events = _record(Cluster(scenario, seed=seed, trace=False, is_lean=is_lean), drive)
         monitor = monitor_events(scenario, events)
     verdicts = summarize_properties(monitor.changes)
-    if on_unjudged and any(one.kind == "too-hard" for one in verdicts):
+    if on_unjudged and any(verdict.kind == "too-hard" for verdict in verdicts):
         on_unjudged()
     if on_unchecked:
         # An unwatched run does not show whether variables change, so its nodes may only seem idle.
         unknown = {*ALWAYS_COUNTED, faults.NAME} - {*scenario.capabilities.flawed_claims}
-        on_unchecked([one.name for one in verdicts if one.is_unchecked and one.name not in unknown])
-    run, named = Evidence(scenario, events), {*chosen, *ALWAYS_COUNTED}
-    excuses, counts, excused = profile_of(scenario).excuses, list[Violation](), list[Violation]()
+        on_unchecked(
+            [
+                verdict.name
+                for verdict in verdicts
+                if verdict.is_unchecked and verdict.name not in unknown
+            ]
+        )
+    run, never_exempt = Evidence(scenario, events), {*chosen, *ALWAYS_COUNTED}
+    excuses, counted, excused = profile_of(scenario).excuses, list[Violation](), list[Violation]()
     for first in _violations(verdicts):
-        if first.property in named:
-            counts.append(with_excuse(first, run, excuses))
+        if first.property in never_exempt:
+            counted.append(with_excuse(first, run, excuses))
         else:
-            for one in _behind_excuses(first, run, excuses):
-                (excused if one.excuse else counts).append(one)
+            for violation in _behind_excuses(first, run, excuses):
+                (excused if violation.excuse else counted).append(violation)
     dirty_read = _DirtyReads(events).first if Consistency in properties_of(scenario) else None
     if dirty_read and not _is_outside(run, dirty_read.tick):
-        counts.append(dirty_read)
-    if any(one.kind == "outside" and one.name != assumptions.NAME for one in verdicts):
+        counted.append(dirty_read)
+    if any(verdict.kind == "outside" and verdict.name != assumptions.NAME for verdict in verdicts):
         excused.append(Violation(assumptions.NAME, 0, "", excuse_name=OUTSIDE))
-    if on_excused and excused and not counts:
+    if on_excused and excused and not counted:
         on_excused(excused)
     if on_checked:
-        on_checked(_checks_of(run, verdicts, monitor, counts, excused, chosen))
-    return min(counts, key=lambda one: one.tick, default=None)
+        on_checked(_checks_of(run, verdicts, monitor, counted, excused, chosen))
+    return min(counted, key=lambda violation: violation.tick, default=None)
 
 
 def _checks_of(
@@ -170,7 +176,11 @@ def _checks_of(
             yield RunCheck(name, skipped_for=OUTSIDE, due=due)
         elif lost_at is not None and name in STORE_PROPERTIES and name not in chosen:
             # Answers after the loss prove nothing, because wrong ones would have been exempted.
-            earlier = (one for one in monitor.changes if one.name == name and one.tick <= lost_at)
+            earlier = (
+                change
+                for change in monitor.changes
+                if change.name == name and change.tick <= lost_at
+            )
             has_held = any(change.standing == "holds" for change in earlier)
             yield RunCheck(name, is_checked=has_held, skipped_for=LOST_STATE)
         elif name in reasons:
@@ -193,8 +203,12 @@ def _is_outside(run: Evidence, tick: int) -> bool:
 
 
 def _violations(verdicts: Sequence[PropertySummary]) -> list[Violation]:
-    violated = (one for one in verdicts if not one.kept)
-    return [Violation.of(one, one.violated_at) for one in violated if one.violated_at is not None]
+    violated = (verdict for verdict in verdicts if not verdict.kept)
+    return [
+        Violation.of(verdict, verdict.violated_at)
+        for verdict in violated
+        if verdict.violated_at is not None
+    ]
 
 
 def _behind_excuses(
@@ -212,18 +226,20 @@ def _behind_excuses(
             return
         if name == "accuracy":
             shown = [
-                unexcused_removals(one, run, excuses) if type(one) is MembersRemoved else one
-                for one in events
+                unexcused_removals(event, run, excuses) if type(event) is MembersRemoved else event
+                for event in events
             ]
-            later = (one for one in shown if one.tick >= broken.tick)
-            has_more = any(type(one) is MembersRemoved and one.members for one in later)
+            later = (event for event in shown if event.tick >= broken.tick)
+            has_more = any(type(event) is MembersRemoved and event.members for event in later)
         elif name in _OF_ONE_KEY and broken.key and EXCUSES[broken.excuse_name].is_of_key:
-            shown = events = [one for one in events if getattr(one, "key", None) != broken.key]
-            has_more = any(type(one) is OperationStarted for one in shown)
+            shown = events = [
+                event for event in events if getattr(event, "key", None) != broken.key
+            ]
+            has_more = any(type(event) is OperationStarted for event in shown)
         else:
             return
         again = _judge_again(run.scenario, events, shown) if has_more else ()
-        if not (hidden := [one for one in again if one.property == name]):
+        if not (hidden := [violation for violation in again if violation.property == name]):
             return
         [broken] = hidden
 

@@ -35,22 +35,22 @@ SCHEDULES, LEAST_SCHEDULES = 30, 10
 FAULTLESS_SEEDS, FAULTLESS_TICKS = 100, 6_000
 
 
-def without_faults(small: ShrinkState, judge: FindViolation) -> ShrinkState | None:
+def without_faults(state: ShrinkState, judge: FindViolation) -> ShrinkState | None:
     """Try other seeds to reproduce the violation with the same clients but no faults.
 
     Returns a new state to shrink, or None. The trial runs are twice as long, because a fault often
     just triggers early what the peers' random timeouts would cause later.
     """
-    clients = [one for one in small.actions if not isinstance(one, Fault)]
-    if len(clients) == len(small.actions) or not profile_of(small.scenario).draws_timeouts:
+    clients = [action for action in state.actions if not isinstance(action, Fault)]
+    if len(clients) == len(state.actions) or not profile_of(state.scenario).draws_timeouts:
         return None
     with suppress(ScenarioError):  # A client may use a peer whose JOIN was removed.
-        ticks = 2 * small.scenario.ticks
-        calm = small.scenario.with_(ticks=ticks, timeline=clients)
+        ticks = 2 * state.scenario.ticks
+        fault_free = state.scenario.with_(ticks=ticks, timeline=clients)
         for seed in range(1, min(FAULTLESS_SEEDS, FAULTLESS_TICKS // ticks) + 1):
-            broken = judge(calm, seed)
-            if broken and violation_kind(broken) == violation_kind(small.broken):
-                return ShrinkState(calm, seed, broken, judge)
+            broken = judge(fault_free, seed)
+            if broken and violation_kind(broken) == violation_kind(state.broken):
+                return ShrinkState(fault_free, seed, broken, judge)
     return None
 
 
@@ -71,9 +71,9 @@ def tried_needs(
         plan: The plan of the search that found the run.
     """
     declared, cost = found.scenario.capabilities.assumptions, profile_of(found.scenario).run_cost
-    groups = [(declared, [one for one in needs if one.is_dropped])]
+    groups = [(declared, [need for need in needs if need.is_dropped])]
     if not groups[0][1]:
-        groups = [(replace(declared, **{one.name: one.value}), [one]) for one in needs]
+        groups = [(replace(declared, **{need.name: need.value}), [need]) for need in needs]
     result = []
     for assumed, group in groups:
         count = max(1, max(LEAST_SCHEDULES, SCHEDULES // len(groups)) // cost)
@@ -85,12 +85,12 @@ def tried_needs(
                 tried += broken is None  # A different violation may have hidden ours.
                 if is_refuted := _is_alike(broken, found.broken):
                     break
-        result += [one._replace(tried=tried, is_refuted=is_refuted) for one in group]
+        result += [need._replace(tried=tried, is_refuted=is_refuted) for need in group]
     return result
 
 
-def _is_alike(one: Violation | None, other: Violation) -> bool:
-    return one is not None and violation_kind(one) == violation_kind(other)
+def _is_alike(violation: Violation | None, other: Violation) -> bool:
+    return violation is not None and violation_kind(violation) == violation_kind(other)
 
 
 def _confined(found: Violated, assumed: Assumptions, promise: Collection[str]) -> Violation | None:
@@ -99,7 +99,7 @@ def _confined(found: Violated, assumed: Assumptions, promise: Collection[str]) -
     confinement = Confinement(bare, RandomStream(found.seed, "needs").randbelow)
     actions = found.scenario.timeline
     if not assumed.loss and assumed.reordering and assumed.delay is None:
-        actions = tuple(_late_for_lost(one, bare.ticks) for one in actions)
+        actions = tuple(_late_for_lost(action, bare.ticks) for action in actions)
     return find_violation(bare.with_actions(confinement.confine(actions)), found.seed, promise)
 
 
@@ -124,7 +124,9 @@ def _search(
     given = plan.scenario
     start = _supposing(bare_scenario(given, given.peers, given.ticks), assumed)
     if not has_only_demo_lines(given):
-        start = start.with_actions(one for one in given.timeline if not isinstance(one, Fault))
+        start = start.with_actions(
+            action for action in given.timeline if not isinstance(action, Fault)
+        )
     within = RandomSchedules(start, plan.seed, operations=plan.operations)
     # We start at the same number to get the same tactic. For liveness, `step` selects the schedules
     # that end with a fault-free period if the original one does.
@@ -140,7 +142,7 @@ def _supposing(scenario: Scenario, assumed: Assumptions) -> Scenario:
     As with a real declaration, all peers start at once unless `STARTS_PER_TICK` is set.
     """
     peers = assumed.nearest_size(scenario.peers)
-    keys = {one.key for one in parse_entries(scenario.text, ErrorCollector(scenario.name))}
+    keys = {entry.key for entry in parse_entries(scenario.text, ErrorCollector(scenario.name))}
     starts = scenario.starts_per_tick
     starts = starts if "STARTS_PER_TICK" in keys else max(starts, peers)
     return scenario.with_(peers=peers, starts_per_tick=starts, allow=None).supposing(assumed)

@@ -53,12 +53,12 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
         _Order(),
     )
     RunInputs.of(scenario, seed).play([happened, breached, order], trace=True)
-    faults = [one for one in scenario.timeline if isinstance(one, Fault)]
+    faults = [action for action in scenario.timeline if isinstance(action, Fault)]
     names = {*happened.breaches}
-    if order.is_changed or any(effect_of(one).overtaken for one in faults):
+    if order.is_changed or any(effect_of(fault).overtaken for fault in faults):
         names.add("reordering")
-    late = max((min(lateness(one), max(1, tick - one.tick)) for one in faults), default=0)
-    skew = max((abs(one.by) for one in faults if isinstance(one, Skew)), default=0)
+    late = max((min(lateness(fault), max(1, tick - fault.tick)) for fault in faults), default=0)
+    skew = max((abs(fault.by) for fault in faults if isinstance(fault, Skew)), default=0)
     down = happened.most_crashed
     known: dict[str, tuple[Any, str]] = {
         "loss": (False, "a lost message"),
@@ -78,7 +78,7 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
             "a group that changes its size" if "peers" in names else f"a group of {size}",
         ),
     }
-    if "reordering" in names or all(effect_of(one).copies for one in faults if lateness(one)):
+    if "reordering" in names or all(effect_of(fault).copies for fault in faults if lateness(fault)):
         names.discard("delay")  # The delay only serves to reorder or duplicate a message.
     if "partial_steps" in names and down == 1:
         names.discard("crashes")  # A crash within a step already implies one crash.
@@ -103,24 +103,24 @@ def describe_needs(scenario: Scenario, needs: Sequence[Need]) -> Iterator[str]:
     if not needs:
         return
     name, declared = scenario.capabilities.name, scenario.capabilities.assumptions
-    said = f"This run needs {join_words([one.noun for one in needs])}"
+    text = f"This run needs {join_words([need.noun for need in needs])}"
     if needs[0].is_dropped:
-        assumed = join_words([declared.describe(one.name) for one in needs])
-        said += f". The search has dropped what {name} assumes: that {assumed}."
+        assumed = join_words([declared.describe(need.name) for need in needs])
+        text += f". The search has dropped what {name} assumes: that {assumed}."
         if needs[0].is_refuted:
-            said += " But another run violates the same within its assumptions, so it has a bug."
-        elif tried := min(one.tried for one in needs):
-            said += f" Within its assumptions, {pluralize(tried, 'schedule')} violated nothing."
-        yield said
+            text += " But another run violates the same within its assumptions, so it has a bug."
+        elif tried := min(need.tried for need in needs):
+            text += f" Within its assumptions, {pluralize(tried, 'schedule')} violated nothing."
+        yield text
         return
-    said += f", which the assumptions of {name} allow."
-    if refuted := [f"{one.name}={one.value!r}" for one in needs if one.is_refuted]:
-        it = "it" if len(refuted) == 1 else "each"
-        said += (
-            f" It would not help to assume {' or '.join(refuted)}: under {it}, another run "
+    text += f", which the assumptions of {name} allow."
+    if refuted := [f"{need.name}={need.value!r}" for need in needs if need.is_refuted]:
+        pronoun = "it" if len(refuted) == 1 else "each"
+        text += (
+            f" It would not help to assume {' or '.join(refuted)}: under {pronoun}, another run "
             "violates the same property."
         )
-    yield said
+    yield text
 
 
 class _Order:

@@ -79,7 +79,7 @@ class Nemesis:
         self._struck: dict[int, Sequence[int]] = {}  # The targets of each fault, by its index.
         # The number of `step` triggers to skip before the phase starts.
         self._steps = dice.randbelow(self._phase.start.steps)
-        starts = (one.sort for phase in tactic.phases for one in phase.start.triggers)
+        starts = (trigger.sort for phase in tactic.phases for trigger in phase.start.triggers)
         self._follows_steps = not {"step", "settled"}.isdisjoint(starts)
         self.replays = Replays(cluster, self._watch, dice, triggers, tactic.weather.replays)
         self._rushes, self._winners = dice.chance(tactic.rush), list[int]()
@@ -99,20 +99,20 @@ class Nemesis:
         dice, watch, start, now = self._dice, self._watch, self._phase.start, self._cluster.tick
         watch.observe(events, roles)
         self.replays.observe()
-        apart, winners = self._out_of_reach(), self._winners
+        unreachable, winners = self._out_of_reach(), self._winners
         # The old leader's lease may expire within a tick, so clients contact a likely winner before
         # it has taken its role.
-        self._winners = sorted({*watch.showing(_WINS, 0, apart)}) if self._rushes else []
+        self._winners = sorted({*watch.showing(_WINS, 0, unreachable)}) if self._rushes else []
         for peer in self._winners:
             self._clients.greet(peer)
         for peer in watch.crowned():
             if peer not in winners:
                 self._clients.greet(peer)
         if self._follows_steps:
-            watch.note_steps(apart)
+            watch.note_steps(unreachable)
         for trigger in start.triggers if self._left else ():
             has_subject = trigger.sort not in ("step", "served", "settled")
-            for peer in watch.showing(trigger, start.silence, apart):
+            for peer in watch.showing(trigger, start.silence, unreachable):
                 if trigger.sort == "step" and self._steps:
                     self._steps -= 1
                 elif not has_subject or (peer not in self._spared and dice.chance(start.chance)):
@@ -138,10 +138,10 @@ class Nemesis:
         # One tick after a fault, the target's last messages have arrived, so it can no longer
         # correct the effect of an old message.
         self.replays.send_to(self._others(()) if self._since == now - 1 else self._watch.expecting)
-        one, chance = self._rebooting, self._tactic.weather.reboot_chance
-        has_sent = one and any(source == one for source, _, _ in self._watch.sent)
-        if one and has_sent and self._dice.chance(chance) and self._clients.can_ask(one):
-            self._crash(one, now)
+        pivot, chance = self._rebooting, self._tactic.weather.reboot_chance
+        has_sent = pivot and any(source == pivot for source, _, _ in self._watch.sent)
+        if pivot and has_sent and self._dice.chance(chance) and self._clients.can_ask(pivot):
+            self._crash(pivot, now)
         if self._down:
             for peer in [peer for peer, back in self._down.items() if back <= now]:
                 self._restart(peer)
@@ -161,7 +161,7 @@ class Nemesis:
             self.reboot(peers)
             self._send_clients(phase.clients, [], now)
             return
-        is_recent = any(self._actions[place].tick == now for place in self._standing)
+        is_recent = any(self._actions[index].tick == now for index in self._standing)
         if is_recent or (peers and peers[0] in before) or (subject and not peers):
             return
         self._end_early()
@@ -251,18 +251,19 @@ class Nemesis:
         if fault in ("cut", "clog"):
             others = self._others(peers)
             there = tuple(sorted(dice.sample(others, 1 + dice.randbelow(len(others)))))
-            some = LinkSet(here, there), LinkSet(there, here), LinkSet(here, there, True)
-            return dice.choose(some)
+            choices = LinkSet(here, there), LinkSet(there, here), LinkSet(here, there, both=True)
+            return dice.choose(choices)
         if fault == "shun":
             others = self._others(peers)
-            heads = [one for one in self._servers if one in others] or self._watch.leaders(others)
-            return LinkSet(here, tuple(sorted(heads)), True)
+            servers = [server for server in self._servers if server in others]
+            leaders = servers or self._watch.leaders(others)
+            return LinkSet(here, tuple(sorted(leaders)), both=True)
         if fault == "strand" and (replicas := self._others([*peers, *self._servers])):
-            return LinkSet(here, tuple(replicas), True)
+            return LinkSet(here, tuple(replicas), both=True)
         if fault == "bridge" and (far := dice.sample(self._others(peers), self._cluster.size)[1:]):
-            return LinkSet(here, tuple(sorted(far)), True)
+            return LinkSet(here, tuple(sorted(far)), both=True)
         if fault == "deafen":
-            return LinkSet(None, here, False, "sources")
+            return LinkSet(None, here, others="sources")
         return LinkSet(here, None, fault not in ("mute", "hush"), "targets")
 
     def _set_clocks(self, struck: Sequence[int], bound: int, until: int) -> None:
@@ -308,12 +309,14 @@ class Nemesis:
         # A new clock skew replaces an earlier one on the same peer, and the two must not overlap.
         replaced = []
         if isinstance(fault, Skew):
-            replaced = [place for place, one in enumerate(self._actions) if fault.replaces(one)]
-        if any(self._actions[place].tick == fault.tick for place in replaced):
+            replaced = [
+                index for index, action in enumerate(self._actions) if fault.replaces(action)
+            ]
+        if any(self._actions[index].tick == fault.tick for index in replaced):
             return None
         if admitted := self._confinement.admit(fault):
-            for place in replaced:
-                self._end(place)
+            for index in replaced:
+                self._end(index)
             self._actions.append(self._cluster.inject(admitted))
         return admitted
 
@@ -322,13 +325,13 @@ class Nemesis:
     def _end_early(self) -> None:
         """End the previous phase's faults now, and record the earlier end in `actions`."""
         now, clients = self._cluster.tick, self._clients
-        for place in self._standing:
-            fault = self._actions[place]
+        for index in self._standing:
+            fault = self._actions[index]
             if isinstance(fault, Fail):
                 if self._apart.get(fault.peer, 0) > now and fault.peer in self._down:
                     self._restart(fault.peer)
-            elif self._end(place):
-                for peer in self._struck.pop(place, ()):
+            elif self._end(index):
+                for peer in self._struck.pop(index, ()):
                     self._apart.pop(peer, None)
                     if clients.cut_off.pop(peer, None):
                         clients.welcome(peer)
@@ -337,28 +340,32 @@ class Nemesis:
                     clients.plan(now, fault.peer)
         self._standing = []
 
-    def _end(self, place: int) -> bool:
-        fault = self._actions[place]
+    def _end(self, index: int) -> bool:
+        fault = self._actions[index]
         if has_ended := self._cluster.active_faults.end(fault.__eq__):
-            self._actions[place] = fault.replace(until=self._cluster.tick)
+            self._actions[index] = fault.replace(until=self._cluster.tick)
         return has_ended
 
     def _end_duplication(self) -> None:
         """End all duplication faults, because they double forwarded messages at every hop."""
-        for place, one in enumerate(self._actions):
-            if isinstance(one, DuplicateMessages):
-                self._end(place)
+        for index, action in enumerate(self._actions):
+            if isinstance(action, DuplicateMessages):
+                self._end(index)
 
     def _restart(self, peer: int) -> None:
         del self._down[peer]
-        offered, now = self._cluster.capabilities, self._cluster.tick
+        capabilities, now = self._cluster.capabilities, self._cluster.tick
         self._clients.absent[peer] = now + 1
         is_diskless = crash_loses_state(self._cluster.scenario)
         # We use KEEP for a node without a disk too, so that the finding still tests the node after
         # its author adds one.
-        keep = offered.relies_on_disk or is_diskless or self._dice.chance(75)
+        keep = capabilities.relies_on_disk or is_diskless or self._dice.chance(75)
         if self.inject(Restart(now, peer, keep)):
-            if self._tactic.weather.resets_clocks and offered.reads_clock and 0 < now < self._calm:
+            if (
+                self._tactic.weather.resets_clocks
+                and capabilities.reads_clock
+                and 0 < now < self._calm
+            ):
                 self.inject(Skew(now, peer, -now, self._calm))
             self._clients.greet(peer, has_restarted=True)
             if self._apart.pop(peer, None):
@@ -393,18 +400,18 @@ class Nemesis:
         size, dice, peers = self._cluster.size, self._dice, self._others(())
         peers = self._watch.busiest_first(peers) if dice.chance(50) else dice.sample(peers, size)
         # Peers that the user's scenario has stopped also count towards `count`.
-        ours = [peer for peer in peers if peer in self._down or self._clients.can_ask(peer)]
-        mortal = [*filter(self._confinement.may_ever_crash, ours)]
-        return mortal[: max(0, count - (size - len(ours)))]
+        candidates = [peer for peer in peers if peer in self._down or self._clients.can_ask(peer)]
+        crashable = [*filter(self._confinement.may_ever_crash, candidates)]
+        return crashable[: max(0, count - (size - len(candidates)))]
 
     # --- the clients ----------------------------------------------------------------------------
 
     def _send_clients(self, sides: Sides, struck: Sequence[int], until: int) -> None:
         now, clients = self._cluster.tick, self._clients
-        for place in range(sides.inside if struck else 0):
+        for index in range(sides.inside if struck else 0):
             if struck[0] in clients.absent and not clients.can_ask(struck[0]):
                 clients.plan(clients.absent[struck[0]], struck[0])
                 break
-            later = place if sides.burst or not place else self._dice.randbelow(until - now)
+            later = index if sides.burst or not index else self._dice.randbelow(until - now)
             clients.plan(now + later, struck[0], writes=sides.burst)
         clients.send_errand(self._others(self._out_of_reach()), sides.outside, sides.reads_first)

@@ -20,17 +20,17 @@ SWARM = "swarm"
 
 def unfit_classes(scenario: Scenario) -> set[str]:
     """Return the fault classes that do not suit these peers, and are tried only on request."""
-    offered = scenario.capabilities
-    unfit = {"churn", "rejoin"} if offered.relies_on_disk else {REBOOT}
+    capabilities = scenario.capabilities
+    unfit = {"churn", "rejoin"} if capabilities.relies_on_disk else {REBOOT}
     unfit.update(profile_of(scenario).unfit_classes)
     unfit.update(name for name, rules in LATER_CLASSES.items() if scenario.rules < rules)
-    if not offered.uses_disk:
+    if not capabilities.uses_disk:
         unfit.add("disk")
-    if not offered.has_member_lists:
+    if not capabilities.has_member_lists:
         unfit |= {"members", "rejoin", "exodus", "growth", "turnover"}
-    if not offered.uses_ring:
+    if not capabilities.uses_ring:
         unfit.add("replicas")
-    return unfit if offered.has_clients else unfit | {"crowd"}
+    return unfit if capabilities.has_clients else unfit | {"crowd"}
 
 
 def fit_faults(actions: Iterable[Action], scenario: Scenario) -> Iterator[Action]:
@@ -39,8 +39,8 @@ def fit_faults(actions: Iterable[Action], scenario: Scenario) -> Iterator[Action
     Peers that rely on a disk always restart with it. Peers without member lists never join or
     leave.
     """
-    offered = scenario.capabilities
-    needs_disk, has_lists = offered.relies_on_disk, offered.has_member_lists
+    capabilities = scenario.capabilities
+    needs_disk, has_lists = capabilities.relies_on_disk, capabilities.has_member_lists
     size = scenario.peers
     for action in actions:
         if isinstance(action, Join | Leave) and not has_lists:
@@ -66,15 +66,17 @@ def fit_operations(
     If `writes_numbers` is true, a value such as "v7" becomes "7". If the node has a workload, the
     store's operations are replaced by requests that are drawn from the workload with `seed`.
     """
-    offered = scenario.capabilities
-    if offered.workload:
-        yield from with_workload(actions, offered.workload, seed, scenario.ticks, scenario.peers)
+    capabilities = scenario.capabilities
+    if capabilities.workload:
+        yield from with_workload(
+            actions, capabilities.workload, seed, scenario.ticks, scenario.peers
+        )
         return
     has_numbers = writes_numbers(scenario)
     for action in profile_of(scenario).fit_clients(actions):
         if has_numbers and isinstance(action, ClientOperation) and action.stores and action.value:
             action = action.replace(value=action.value.removeprefix("v"))
-        if not isinstance(action, ClientOperation) or offered.handles(action.kind):
+        if not isinstance(action, ClientOperation) or capabilities.handles(action.kind):
             yield action
 
 
@@ -83,8 +85,8 @@ def writes_numbers(scenario: Scenario) -> bool:
 
     That is the case if the peers may interpret values, and the scenario writes only integers.
     """
-    operations = (one for one in scenario.timeline if isinstance(one, ClientOperation))
-    values = [one.value or "" for one in operations if one.stores]
+    operations = (action for action in scenario.timeline if isinstance(action, ClientOperation))
+    values = [operation.value or "" for operation in operations if operation.stores]
     are_numbers = bool(values) and all(value.lstrip("+-").isdecimal() for value in values)
     return are_numbers and scenario.capabilities.interprets_values
 
@@ -105,5 +107,5 @@ def reboots(scenario: Scenario, randbelow: RandBelow, at: GenerationContext) -> 
     for peer in sorted({1 + randbelow(at.peers) for _ in range(at.peers // 2 + 1)}):
         tick = first + randbelow(10)
         while tick < end:
-            yield from (Fail(tick, peer), Restart(tick + 1, peer, True))
+            yield from (Fail(tick, peer), Restart(tick + 1, peer, keep=True))
             tick += 2 + randbelow(5)

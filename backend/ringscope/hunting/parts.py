@@ -80,7 +80,7 @@ class Triggers(NamedTuple):
     @property
     def kinds(self) -> list[str]:
         """The names of all kinds of messages in the protocol."""
-        return [one.name for one in self.every if one.sort == "gets"]
+        return [trigger.name for trigger in self.every if trigger.sort == "gets"]
 
     @property
     def is_led(self) -> bool:

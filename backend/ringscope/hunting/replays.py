@@ -33,11 +33,11 @@ class Replays:
         self, cluster: Cluster, watch: Watch, dice: Dice, triggers: Triggers, share: int
     ) -> None:
         self._cluster, self._watch, self._dice = cluster, watch, dice
-        chances = {one: share * (1 + (one in triggers.rare)) for one in triggers.kinds if share}
-        self._kinds = kinds = {one for one, chance in chances.items() if dice.chance(chance)}
+        chances = {kind: share * (1 + (kind in triggers.rare)) for kind in triggers.kinds if share}
+        self._kinds = kinds = {kind for kind, chance in chances.items() if dice.chance(chance)}
         assumed, network = cluster.scenario.assumptions, cluster.network
-        may = kinds and assumed.duplication and assumed.reordering and assumed.delay is None
-        self._network = network if may and isinstance(network, SmallNet) else None
+        is_allowed = kinds and assumed.duplication and assumed.reordering and assumed.delay is None
+        self._network = network if is_allowed and isinstance(network, SmallNet) else None
         self._first = cluster.tick
         #: The old messages by receiver, then by (sender, kind). Consecutive repeats are left out.
         self._old: dict[int, dict[tuple[int, str], list[Held]]] = defaultdict(dict)
@@ -66,13 +66,14 @@ class Replays:
 
     def faults(self) -> Iterator[DuplicateMessage]:
         """Yield a `DuplicateMessage` fault for each replay, so that a scenario can reproduce it."""
-        for (_, _, sent, place, (source, target, message)), after in self._done:
-            earlier = self._watch.traffic[sent - self._first][:place]
-            alike = sum(
-                one[:2] == (source, target) and one[2].kind == message.kind for one in earlier
+        for (_, _, sent, index, (source, target, message)), after in self._done:
+            earlier = self._watch.traffic[sent - self._first][:index]
+            earlier_count = sum(
+                envelope[:2] == (source, target) and envelope[2].kind == message.kind
+                for envelope in earlier
             )
             link = LinkSet((source,), (target,))
-            yield DuplicateMessage(sent, message.kind, (after, after), alike + 1, link)
+            yield DuplicateMessage(sent, message.kind, (after, after), earlier_count + 1, link)
 
 
 def _is_news(held: Held, last: Held) -> bool:

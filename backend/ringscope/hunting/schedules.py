@@ -157,7 +157,7 @@ def prerequisite_fault(fault: Fault) -> type[Fault] | None:
         validate(TimelineValidator(_EXAMPLE_PEERS, lambda peer: 0, False), fault, 1)
     except ScenarioError:
         ending = fault.verb()
-        ended = (one for one in all_faults() if one.ended_by.partition(" {")[0] == ending)
+        ended = (kind for kind in all_faults() if kind.ended_by.partition(" {")[0] == ending)
         return next(ended, Fail)  # FORGET ends no fault, but needs a crashed peer.
     return None
 
@@ -229,10 +229,10 @@ class RandomSchedules(msgspec.Struct, frozen=True):
         """Return schedule `number`, or a `Swarm` that will generate the schedule as it runs."""
         randbelow = RandomStream(self.seed, f"schedule {number}").randbelow
         profile = profile_of(self.scenario)
-        if not (own := profile.own_classes()):
+        if not (profile_classes := profile.own_classes()):
             return self._draw(number, randbelow)
-        classes = own if self.faults == DEFAULT_CLASSES else self.faults
-        if (faults := classes[number % len(classes)]) in own:
+        classes = profile_classes if self.faults == DEFAULT_CLASSES else self.faults
+        if (faults := classes[number % len(classes)]) in profile_classes:
             drawn = profile.own_schedule(faults, self.operations, randbelow)
             return Schedule(drawn, number, faults)
         plan = msgspec.structs.replace(self, scenario=profile.starting_point(), faults=[faults])
@@ -260,11 +260,13 @@ class RandomSchedules(msgspec.Struct, frozen=True):
             # The demo's crashes would use up the limit on lost state.
             scenario = _without_crashes(scenario)
         first = min(settle_tick(scenario), scenario.ticks // 2)
-        calm = max(
+        faults_end = max(
             scenario.ticks - recovery_limits(scenario).write - 5, (first + scenario.ticks) // 2
         )
         keys = _keys(scenario, number, randbelow)
-        at = GenerationContext(first, calm, scenario.peers, keys, scenario.message_kinds or ())
+        at = GenerationContext(
+            first, faults_end, scenario.peers, keys, scenario.message_kinds or ()
+        )
         # By default only the swarm crashes peers within a step.
         if (
             not is_default
@@ -274,7 +276,7 @@ class RandomSchedules(msgspec.Struct, frozen=True):
             clients = _clients(self.operations, randbelow, at, scenario, ())
             by_tick = sorted(clients, key=lambda action: action.tick)
             busy = scenario.with_actions([*fit_operations(by_tick, scenario, randbelow(1 << 30))])
-            return Schedule(with_step_crashes(busy, number, dice, calm), number, faults)
+            return Schedule(with_step_crashes(busy, number, dice, faults_end), number, faults)
         if faults in AIMED:
             actions = aimed_actions(faults, self.operations, scenario, randbelow, at)
         else:
@@ -312,7 +314,7 @@ def _ruled_out_by(faults: str, assumed: Assumptions) -> str:
     """
     if not assumed.declared or faults in (*AIMED, REBOOT, SWARM):
         return ""
-    names = [ruled_out_by(one, assumed) for one in examples(faults)]
+    names = [ruled_out_by(fault, assumed) for fault in examples(faults)]
     return names[0] if names and all(names) else ""
 
 
@@ -357,7 +359,9 @@ def _vary_group(scenario: Scenario, faults: str, randbelow: RandBelow) -> Scenar
 def _keys(scenario: Scenario, seed: int, randbelow: RandBelow) -> Sequence[str]:
     """Choose one to four keys for the clients. About half come from the scenario, if it has any."""
     known = [*course_timeline(scenario, seed), *scenario.timeline]
-    scenario_keys = [*dict.fromkeys(one.key for one in known if isinstance(one, ClientOperation))]
+    scenario_keys = [
+        *dict.fromkeys(action.key for action in known if isinstance(action, ClientOperation))
+    ]
     return [
         scenario_keys[randbelow(len(scenario_keys))]
         if scenario_keys and randbelow(2)
@@ -376,18 +380,18 @@ def _disturbances(faults: str, randbelow: RandBelow, at: GenerationContext) -> I
         now += randbelow(20)
         if now >= at.ticks - 1:
             return
-        here = at._replace(tick=now, peers=peers)
-        like = known[randbelow(len(known))]
-        done = [randomized_fault(like, randbelow, here)]
-        if begins := prerequisite_fault(like):
-            opened = randomized_fault(example(begins.usage()[0]), randbelow, here)
+        context = at._replace(tick=now, peers=peers)
+        template = known[randbelow(len(known))]
+        drawn = [randomized_fault(template, randbelow, context)]
+        if prerequisite := prerequisite_fault(template):
+            opened = randomized_fault(example(prerequisite.usage()[0]), randbelow, context)
             opened = opened.replace(until=None) if "until" in vars(opened) else opened
             later = now + 1 + randbelow(min(at.ticks - now - 1, 60 if randbelow(2) else 8))
-            done = [opened, done[0].replace(tick=later, peer=vars(opened)["peer"])]
-        yield from done
-        peers = max(peers, *done[0].peers, 0)
+            drawn = [opened, drawn[0].replace(tick=later, peer=vars(opened)["peer"])]
+        yield from drawn
+        peers = max(peers, *drawn[0].peers, 0)
         if faults != MIXED:
-            now = max(done[-1].tick, getattr(done[-1], "until", None) or 0)
+            now = max(drawn[-1].tick, getattr(drawn[-1], "until", None) or 0)
 
 
 def _clients(
@@ -402,29 +406,32 @@ def _clients(
     Most bursts come near the start or end of one of the `disturbances`, and some coordinators are
     peers that these faults affect. An operation whose coordinator is down is not retried elsewhere.
     """
-    befallen = [peer for fault in disturbances for peer in fault.peers if peer <= at.peers]
+    affected = [peer for fault in disturbances for peer in fault.peers if peer <= at.peers]
     changes = [tick for fault in disturbances for tick in _changes(fault, scenario)]
-    homes = [
-        befallen[randbelow(len(befallen))] if befallen and randbelow(2) else 1 + randbelow(at.peers)
+    coordinators = [
+        affected[randbelow(len(affected))] if affected and randbelow(2) else 1 + randbelow(at.peers)
         for _ in range(2 + randbelow(4))
     ]
     done, last = 0, scenario.ticks - 10
     for key in at.keys:
         if done < count:
             done += 1
-            yield Create(at.tick, key, f"v{done}", homes[0])
+            yield Create(at.tick, key, f"v{done}", coordinators[0])
     while done < count:
         tick, key = at.tick + randbelow(last - at.tick), at.keys[randbelow(len(at.keys))]
         if changes and randbelow(3):
             tick = min(max(changes[randbelow(len(changes))] + randbelow(10) - 4, at.tick), last)
         apart = randbelow(4)
-        for place in range(min(1 + randbelow(6), count - done)):
+        for index in range(min(1 + randbelow(6), count - done)):
             done += 1
             kind = _OPERATIONS[randbelow(len(_OPERATIONS))] if tick < at.ticks else Read
             value = f"v{done}" if kind.stores else None
-            later = place * apart if apart else randbelow(4)
+            later = index * apart if apart else randbelow(4)
             yield kind(
-                min(tick + later, scenario.ticks - 1), key, value, homes[randbelow(len(homes))]
+                min(tick + later, scenario.ticks - 1),
+                key,
+                value,
+                coordinators[randbelow(len(coordinators))],
             )
 
 
@@ -475,14 +482,14 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
     @cached_property
     def _befalling(self) -> Sequence[Fault]:
         """The distinct faults that result from substituting all peers into the example."""
-        one = example(self.fault)
-        named = [*dict.fromkeys(one.peers)]
+        fault = example(self.fault)
+        named = [*dict.fromkeys(fault.peers)]
         # These faults name only the peer that they stop or start.
-        stops_peer = isinstance(one, Fail | Restart | Leave)
+        stops_peer = isinstance(fault, Fail | Restart | Leave)
         reliable = self.scenario.assumptions.reliable if stops_peer else ()
         candidates = [peer for peer in range(1, self.scenario.peers + 1) if peer not in reliable]
         others = permutations(candidates, len(named))
-        renamed = (one.rename_peers(dict(zip(named, peers, strict=True))) for peers in others)
+        renamed = (fault.rename_peers(dict(zip(named, peers, strict=True))) for peers in others)
         return [*dict.fromkeys(renamed)]
 
     @property
@@ -501,8 +508,8 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
         tick, fault = self.first + later, self._befalling[which]
         over = tick + self.lasting
         actions: list[Action] = [fault.at(tick)]
-        if begins := prerequisite_fault(fault):
-            opened = example(begins.usage()[0])
+        if prerequisite := prerequisite_fault(fault):
+            opened = example(prerequisite.usage()[0])
             actions = [opened.replace(tick=tick, peer=vars(fault)["peer"]), fault.at(over)]
         elif "until" in vars(fault) and over < self.scenario.ticks:
             actions = [fault.replace(tick=tick, until=over)]
@@ -521,11 +528,13 @@ def allowing(scenario: Scenario, allow: Names | None) -> Scenario:
     if allow is None:
         return scenario
     names = [word for name in read_names("allow", allow) for word in name.split()]
-    offered = scenario.capabilities
-    declared = offered.assumptions.declared
+    capabilities = scenario.capabilities
+    declared = capabilities.assumptions.declared
     if unknown := [name for name in names if name not in (*declared, "all")]:
         choice = f"choose among {', '.join(declared)}" if declared else "it gets all faults anyway"
-        raise ScenarioError(f"{offered.name} has no assumption {unknown[0]!r} to drop; {choice}")
+        raise ScenarioError(
+            f"{capabilities.name} has no assumption {unknown[0]!r} to drop; {choice}"
+        )
     return scenario.with_(allow=",".join(names) or None)
 
 
@@ -561,14 +570,14 @@ def _check_step_crashes(plan: RandomSchedules | ExhaustiveSchedules) -> None:
 
     Every schedule would pass, which would be misleading.
     """
-    peers = plan.scenario.validator()
+    validator = plan.scenario.validator()
     if isinstance(plan, ExhaustiveSchedules):
-        faults, kinds = [example(plan.fault)], peers.message_kinds
+        faults, kinds = [example(plan.fault)], validator.message_kinds
     else:  # The message kinds are drawn at random later, so they need no check.
         named = (name for name in plan.faults if name not in _NAMED_CLASSES)
-        faults, kinds = [one for name in named for one in examples(name)], None
+        faults, kinds = [fault for name in named for fault in examples(name)], None
     for fault in faults:
-        if isinstance(fault, StepCrash) and (problem := fault.problem(peers.has_steps, kinds)):
+        if isinstance(fault, StepCrash) and (problem := fault.problem(validator.has_steps, kinds)):
             raise ScenarioError(problem)
 
 

@@ -277,7 +277,7 @@ def _searching(
 
     This is a separate generator, so that `search` can reject bad arguments as soon as it is called.
     """
-    begun, shrinking, tried, reached = now(), 0.0, SearchProgress(), Reached()
+    begun, shrinking, progress, reached = now(), 0.0, SearchProgress(), Reached()
     job = job._replace(deadline=begun + seconds)
     kinds: set[object] = set()
     if profile_of(job.sample).is_unknown_code:
@@ -288,33 +288,37 @@ def _searching(
     batches = map_parallel(partial(_run_batch, job), _batches(job, end), executor, max_ahead=AHEAD)
     with closing(batches):
         for batch in batches:
-            worth_shrinking = _count(job, batch, tried, reached)
-            tried.seconds = now() - begun - shrinking
+            worth_shrinking = _count(job, batch, progress, reached)
+            progress.seconds = now() - begun - shrinking
             for violated in worth_shrinking:
-                if len(tried.findings) >= (findings if now() < job.deadline else min(findings, 1)):
+                if len(progress.findings) >= (
+                    findings if now() < job.deadline else min(findings, 1)
+                ):
                     break
-                tried.shrinking, since = True, now()
-                finding = yield from _examine(job, violated, tried, executor)
-                tried.shrinking, tried.smallest = False, None
+                progress.shrinking, since = True, now()
+                finding = yield from _examine(job, violated, progress, executor)
+                progress.shrinking, progress.smallest = False, None
                 shrinking += now() - since
                 if (kind := _kind_of(finding)) not in kinds:
                     kinds.add(kind)
-                    tried.findings.append(finding)
+                    progress.findings.append(finding)
             if batch.faults:
-                yield tried
+                yield progress
             if batch.error:
                 raise batch.error
-            if findings and len(tried.findings) >= findings:
+            if findings and len(progress.findings) >= findings:
                 return
-    if not tried.schedules:
+    if not progress.schedules:
         raise ScenarioError(
             "no schedule was tried, so nothing has passed; give the plan at least one"
         )
-    if not tried.broken:
+    if not progress.broken:
         profile_of(job.sample).check_judged()
 
 
-def _count(job: _Job, batch: "_Batch", tried: SearchProgress, reached: Reached) -> list[Violated]:
+def _count(
+    job: _Job, batch: "_Batch", progress: SearchProgress, reached: Reached
+) -> list[Violated]:
     """Add `batch` to the progress and the coverage, and return the violations worth shrinking.
 
     A violation is skipped if its fault class has already violated the same property several times.
@@ -322,81 +326,81 @@ def _count(job: _Job, batch: "_Batch", tried: SearchProgress, reached: Reached) 
     if not batch.faults:
         return []
     # The deadline can cut a batch short, so we renumber the states to close the gap.
-    gap, states = batch.first - job.first - tried.schedules.total(), batch.reached.states
+    gap, states = batch.first - job.first - progress.schedules.total(), batch.reached.states
     states.update({state: number - gap for state, number in states.items()})
-    tried.schedules.update(batch.faults)
+    progress.schedules.update(batch.faults)
     reached.add(batch.reached)
-    numbers = range(job.first, job.first + tried.schedules.total())
-    tried.coverage = coverage_of(job.sample, reached, numbers, job.promise)
-    rare = []
+    numbers = range(job.first, job.first + progress.schedules.total())
+    progress.coverage = coverage_of(job.sample, reached, numbers, job.promise)
+    worth_shrinking = []
     for violated in batch.broken:
-        alike = tried.broken.setdefault((violated.faults, violated.broken.property), [])
+        alike = progress.broken.setdefault((violated.faults, violated.broken.property), [])
         alike.append(violated.number)
         # The swarm makes up most schedules, so it gets the allowance of three classes.
         if len(alike) <= MAX_ALIKE * (3 if violated.faults == SWARM else 1):
-            rare.append(violated)
-    return rare
+            worth_shrinking.append(violated)
+    return worth_shrinking
 
 
 def _kind_of(finding: Finding) -> object:
     """Return a key that is equal for findings that are duplicates of each other."""
     if not finding.is_repeatable:
         return violation_kind(finding.broken)
-    verbs = [one.verb() for one in parse_scenario(finding.conf, "finding").timeline]
+    verbs = [action.verb() for action in parse_scenario(finding.conf, "finding").timeline]
     return violation_kind(finding.broken), *verbs
 
 
 def _examine(
-    job: _Job, violated: Violated, tried: SearchProgress, executor: Executor | None
+    job: _Job, violated: Violated, progress: SearchProgress, executor: Executor | None
 ) -> Generator[SearchProgress, None, Finding]:
     """Shrink a violation while yielding progress, and return its finding.
 
     If shrinking fails or runs out of time, the finding contains the smallest run so far. On Ctrl-C,
     that finding is added to the progress and yielded before the exception is raised again.
     """
-    small = ShrinkState(violated.scenario, violated.seed, violated.broken, job.judge)
+    state = ShrinkState(violated.scenario, violated.seed, violated.broken, job.judge)
     try:
-        for small in _shrinking(job, small, violated, executor):  # noqa: B020
-            tried.lines, tried.variants = len(small.actions), small.runs
-            tried.smallest = partial(_cut_short, job, violated, small)
-            yield tried
-        finding = _call(executor, _finish, job, violated, small)
+        for state in _shrinking(job, state, violated, executor):  # noqa: B020
+            progress.lines, progress.variants = len(state.actions), state.runs
+            progress.smallest = partial(_cut_short, job, violated, state)
+            yield progress
+        finding = _call(executor, _finish, job, violated, state)
         # Sets of strings are ordered differently here than in the worker, so this reveals code that
         # depends on their order.
         if executor and profile_of(job.sample).is_unknown_code:
             with suppress(OutOfTimeError):
-                _check_repeats(job, _shrunk(violated, small), "in another process")
+                _check_repeats(job, _shrunk(violated, state), "in another process")
     except KeyboardInterrupt:
         # We do this in the current process, because the workers are busy.
-        tried.findings.append(_cut_short(job, violated, small))
-        yield tried
+        progress.findings.append(_cut_short(job, violated, state))
+        yield progress
         raise
     except OutOfTimeError:
-        return _call(executor, _cut_short, job, violated, small)
+        return _call(executor, _cut_short, job, violated, state)
     except _NotRepeatedError as error:
         run, caveat = error.args
         return replace(_unexplained(run, caveat), is_repeatable=False)
     except ScenarioError as error:  # For example, a program behaved differently from its recording.
-        return _unexplained(_shrunk(violated, small), f"{CUT_SHORT} The reason: {error}")
+        return _unexplained(_shrunk(violated, state), f"{CUT_SHORT} The reason: {error}")
     return finding
 
 
 def _shrinking(
-    job: _Job, small: ShrinkState, violated: Violated, executor: Executor | None
+    job: _Job, state: ShrinkState, violated: Violated, executor: Executor | None
 ) -> Iterator[ShrinkState]:
     """Yield the smallest run so far, before the first step of shrinking and after each."""
-    yield small
+    yield state
     _call(executor, _check_repeats, job, violated, "again")
     while True:
-        while small.steps:
-            yield (small := _call(executor, _shrink_step, job, small))
-        if not (simpler := _call(executor, _without_faults, job, small)):
+        while state.steps:
+            yield (state := _call(executor, _shrink_step, job, state))
+        if not (simpler := _call(executor, _without_faults, job, state)):
             return
-        small = simpler
+        state = simpler
 
 
-def _shrunk(violated: Violated, small: ShrinkState) -> Violated:
-    return violated._replace(broken=small.broken, scenario=small.scenario, seed=small.seed)
+def _shrunk(violated: Violated, state: ShrinkState) -> Violated:
+    return violated._replace(broken=state.broken, scenario=state.scenario, seed=state.seed)
 
 
 def _unexplained(run: Violated, caveat: str) -> Finding:
@@ -466,28 +470,28 @@ def _run_batch(job: _Job, numbers: range) -> _Batch:
     return batch
 
 
-def _shrink_step(job: _Job, small: ShrinkState) -> ShrinkState:
+def _shrink_step(job: _Job, state: ShrinkState) -> ShrinkState:
     # On a timeout we keep the partial result. The next task then raises `OutOfTimeError`.
     with job.playing(), suppress(OutOfTimeError):
-        small.take_step()
-    return small
+        state.take_step()
+    return state
 
 
-def _without_faults(job: _Job, small: ShrinkState) -> ShrinkState | None:
+def _without_faults(job: _Job, state: ShrinkState) -> ShrinkState | None:
     with suppress(OutOfTimeError), job.playing(grace=0):
-        return without_faults(small, job.judge)
+        return without_faults(state, job.judge)
     return None
 
 
-def _cut_short(job: _Job, violated: Violated, small: ShrinkState) -> Finding:
+def _cut_short(job: _Job, violated: Violated, state: ShrinkState) -> Finding:
     """Return the smallest run so far as a finding."""
     with job.playing(grace=inf), suppress(ScenarioError):
-        small = small.cut_short()
-    return _unexplained(_shrunk(violated, small), CUT_SHORT)
+        state = state.cut_short()
+    return _unexplained(_shrunk(violated, state), CUT_SHORT)
 
 
-def _finish(job: _Job, violated: Violated, small: ShrinkState) -> Finding:
-    number, faults, broken, scenario, seed = shrunk = _shrunk(violated, small)
+def _finish(job: _Job, violated: Violated, state: ShrinkState) -> Finding:
+    number, faults, broken, scenario, seed = shrunk = _shrunk(violated, state)
     saved = parse_scenario(_unexplained(shrunk, CUT_SHORT).conf, "finding")
     _check_repeats(job, shrunk._replace(scenario=saved), "again after shrinking", violated)
     plan = job.plan
@@ -513,13 +517,13 @@ def _check_repeats(job: _Job, run: Violated, how: str, instead: Violated | None 
     result = "nothing"
     if again:
         result = f"the property {again.property} in another way, at tick {again.tick}"
-    cure = "Please report this as a bug of Ringscope."
+    fix = "Please report this as a bug of Ringscope."
     if advice := profile_of(run.scenario).repeat_advice():
-        cure = f"The code may depend on chance; {advice}. If not, {cure[0].lower()}{cure[1:]}"
+        fix = f"The code may depend on chance; {advice}. If not, {fix[0].lower()}{fix[1:]}"
     raise _NotRepeatedError(
         instead or run,
         f"This did not repeat: when schedule {run.number} was played {how}, it violated {result}. "
-        f"So these lines may not show it. {cure}",
+        f"So these lines may not show it. {fix}",
     )
 
 

@@ -92,11 +92,11 @@ class ShrinkState:
 
         The scenario is normalised, which may take one more run. This object is not changed.
         """
-        small = copy(self)  # Another thread may still be taking a step.
+        state = copy(self)  # Another thread may still be taking a step.
         # The copy gets its own cache, so that it cannot affect further shrinking.
-        small.steps, small._judged = [], {}
-        small.try_change()
-        return small
+        state.steps, state._judged = [], {}
+        state.try_change()
+        return state
 
     @property
     def spent(self) -> int:
@@ -156,52 +156,58 @@ def _scenario(old: Scenario, rules: Mapping[str, object], actions: Iterable[Acti
 
     Comments, the seed and settings with default values are left out of its text.
     """
-    said = {one.name: getattr(old, one.name) for one in fields(ScenarioSettings)} | {**rules}
+    settings = {field.name: getattr(old, field.name) for field in fields(ScenarioSettings)} | {
+        **rules
+    }
     names = {key.field: key.name for key in SETTINGS.values()}
-    usual = {one.name: one.default for one in fields(ScenarioSettings)}
-    usual["read_quorum"] = usual["write_quorum"] = said["replicas"] // 2 + 1
+    defaults = {field.name: field.default for field in fields(ScenarioSettings)}
+    defaults["read_quorum"] = defaults["write_quorum"] = settings["replicas"] // 2 + 1
     if not old.capabilities.needs_protocol:
-        usual["membership"] = "NODE"
-    chosen = {names[name]: one for name, one in said.items() if one != usual[name]}
+        defaults["membership"] = "NODE"
+    chosen = {names[name]: value for name, value in settings.items() if value != defaults[name]}
     # A node's constants are kept unchanged, because it may be correct only with these values.
-    lines = {name: one for name, one in chosen.items() if name not in old.capabilities.constants}
+    lines = {
+        name: value for name, value in chosen.items() if name not in old.capabilities.constants
+    }
     lines |= dict(old.constants)
-    text = "".join(f"{name}: {word_of(one)}\n" for name, one in lines.items() if name != "SEED")
-    return parse_scenario(text, old.name).with_actions(sorted(actions, key=lambda one: one.tick))
+    text = "".join(f"{name}: {word_of(value)}\n" for name, value in lines.items() if name != "SEED")
+    return parse_scenario(text, old.name).with_actions(
+        sorted(actions, key=lambda action: action.tick)
+    )
 
 
 def shrink(scenario: Scenario, seed: int, broken: Violation, judge: FindViolation) -> ShrinkState:
     """Run all shrinking steps, and return the smallest run with the same kind of violation."""
-    small = ShrinkState(scenario, seed, broken, judge)
-    while small.steps:
-        small.take_step()
-    return small
+    state = ShrinkState(scenario, seed, broken, judge)
+    while state.steps:
+        state.take_step()
+    return state
 
 
 # --- steps ----------------------------------------------------------------------------------------
 
 
-def _begin(small: ShrinkState) -> None:
+def _begin(state: ShrinkState) -> None:
     """Drop the comments, replace random actions by what they did, and queue the other steps."""
-    small.try_change([*small.actions])
-    none = {"crud_test": None, "single_failure": None}
-    small.try_change(_as_it_happened(small.scenario, small.seed), rules=none)
-    small.steps += [_end_sooner, _leave_out, _single_out, _assume_more, partial(_round, before="")]
-    if profile_of(small.scenario).draws_timeouts:
-        small.steps += [_try_seeds]
-    small.steps += [_name, _end_round]
+    state.try_change([*state.actions])
+    no_course_test = {"crud_test": None, "single_failure": None}
+    state.try_change(_as_it_happened(state.scenario, state.seed), rules=no_course_test)
+    state.steps += [_end_sooner, _leave_out, _single_out, _assume_more, partial(_round, before="")]
+    if profile_of(state.scenario).draws_timeouts:
+        state.steps += [_try_seeds]
+    state.steps += [_name, _end_round]
 
 
-def _round(small: ShrinkState, before: str) -> None:
+def _round(state: ShrinkState, before: str) -> None:
     """Queue another round of steps, if the scenario's text differs from `before`.
 
     Nothing is queued once `ENOUGH_RUNS` have been spent.
     """
-    if before != small.scenario.text and small.spent < ENOUGH_RUNS:
-        small.steps[:0] = [
+    if before != state.scenario.text and state.spent < ENOUGH_RUNS:
+        state.steps[:0] = [
             _end_sooner, _leave_out, _finish_steps, _reduce_effects, _simplify_clients, _cut_links,
             _assume_more, _drop_settings, _drop_peers, _drop_bystanders, _close_gaps,
-            partial(_round, before=small.scenario.text),
+            partial(_round, before=state.scenario.text),
         ]  # fmt: skip
 
 
@@ -259,93 +265,97 @@ class _Callback:
         self.on_event = on_event
 
 
-def _end_sooner(small: ShrinkState) -> None:
+def _end_sooner(state: ShrinkState) -> None:
     """Try to end the run right after the violation, or else when the last fault ends."""
-    ticks = small.broken.tick + 1
-    if not _try_until(small, ticks, small.actions, small.seed):
+    ticks = state.broken.tick + 1
+    if not _try_until(state, ticks, state.actions, state.seed):
         # Changing the end of a fault changes its random draws, so try again with the ends intact.
-        ends = (getattr(one, "until", None) or 0 for one in small.actions)
-        _try_until(small, max([ticks, *ends]), small.actions, small.seed)
+        ends = (getattr(action, "until", None) or 0 for action in state.actions)
+        _try_until(state, max([ticks, *ends]), state.actions, state.seed)
 
 
-def _try_seeds(small: ShrinkState) -> None:
+def _try_seeds(state: ShrinkState) -> None:
     """Look for a seed with which the violation occurs earlier, or without any actions.
 
     This helps because the seed also determines the random timeouts of a user's node.
     """
-    before = small.scenario.text
+    before = state.scenario.text
     for seed in OTHER_SEEDS:
-        if not (small.actions and _try_until(small, small.broken.tick + 1, [], seed)):
-            _try_until(small, small.broken.tick, small.actions, seed)
-    _round(small, before)
+        if not (state.actions and _try_until(state, state.broken.tick + 1, [], seed)):
+            _try_until(state, state.broken.tick, state.actions, seed)
+    _round(state, before)
 
 
-def _try_until(small: ShrinkState, ticks: int, actions: Sequence[Action], seed: int) -> bool:
-    return small.try_change(
+def _try_until(state: ShrinkState, ticks: int, actions: Sequence[Action], seed: int) -> bool:
+    return state.try_change(
         [
-            one.replace(until=None) if (getattr(one, "until", None) or 0) > ticks else one
-            for one in actions
-            if one.tick < ticks
+            action.replace(until=None) if (getattr(action, "until", None) or 0) > ticks else action
+            for action in actions
+            if action.tick < ticks
         ],
         seed,
         rules={"ticks": ticks},
     )
 
 
-def _leave_out(small: ShrinkState) -> None:
+def _leave_out(state: ShrinkState) -> None:
     """Remove as many actions as possible: first all uses of a key, then ever smaller chunks."""
-    for key in dict.fromkeys(one.key for one in small.actions if isinstance(one, ClientOperation)):
-        small.try_change([one for one in small.actions if getattr(one, "key", None) != key])
-    _leave_out_among(small, lambda action: True)
+    for key in dict.fromkeys(
+        action.key for action in state.actions if isinstance(action, ClientOperation)
+    ):
+        state.try_change(
+            [action for action in state.actions if getattr(action, "key", None) != key]
+        )
+    _leave_out_among(state, lambda action: True)
 
 
 def _leave_out_among(
-    small: ShrinkState, may_go: Callable[[Action], bool], hoped: int = 1 << 30
+    state: ShrinkState, may_go: Callable[[Action], bool], hoped: int = 1 << 30
 ) -> None:
     """Try to remove the actions for which `may_go` is true, in chunks of halving size.
 
     `hoped` is the number of these actions that may remain. We give up if far more are needed.
     """
 
-    def places() -> list[int]:
-        return [place for place, action in enumerate(small.actions) if may_go(action)]
+    def candidates() -> list[int]:
+        return [index for index, action in enumerate(state.actions) if may_go(action)]
 
-    size = (len(places()) + 1) // 2
-    while size and len(places()) <= 4 * hoped * size:
+    size = (len(candidates()) + 1) // 2
+    while size and len(candidates()) <= 4 * hoped * size:
         start = 0
-        while gone := {*places()[start : start + size]}:
-            rest = [one for place, one in enumerate(small.actions) if place not in gone]
-            if not small.try_change(rest):
+        while gone := {*candidates()[start : start + size]}:
+            rest = [action for index, action in enumerate(state.actions) if index not in gone]
+            if not state.try_change(rest):
                 start += size
         size //= 2
 
 
-def _single_out(small: ShrinkState) -> None:
+def _single_out(state: ShrinkState) -> None:
     """Try to replace each random message fault by faults on the few messages that matter."""
-    for fault in [one for one in small.actions if isinstance(one, MessageFault)]:
-        if fault not in small.actions or "chance" not in vars(fault):
+    for fault in [action for action in state.actions if isinstance(action, MessageFault)]:
+        if fault not in state.actions or "chance" not in vars(fault):
             continue
-        trial, singles = copy(small), _singles(small, fault)
-        if _replace(trial, small.actions.index(fault), singles):
+        trial, singles = copy(state), _singles(state, fault)
+        if _replace(trial, state.actions.index(fault), singles):
             _leave_out_among(trial, {*singles}.__contains__, MORE_LINES + 1)
-            if len(trial.actions) <= len(small.actions) + MORE_LINES:
-                vars(small).update(vars(trial))
-        small.runs = trial.runs
+            if len(trial.actions) <= len(state.actions) + MORE_LINES:
+                vars(state).update(vars(trial))
+        state.runs = trial.runs
 
 
-def _singles(small: ShrinkState, fault: MessageFault) -> list[Action]:
+def _singles(state: ShrinkState, fault: MessageFault) -> list[Action]:
     """Return one single-message fault for each message that `fault` drops, delays or duplicates."""
     singles: list[Action] = []
-    cluster = RunInputs.of(small.scenario, small.seed).cluster(trace=True)
+    cluster = RunInputs.of(state.scenario, state.seed).cluster(trace=True)
     while not cluster.finished:
         for event in cluster.step():
             if isinstance(event, MessagesSent):
                 sent = [*zip(event.kinds, event.sources, event.targets, strict=True)]
                 for number, hits in cluster.network.hits[event.layer].items():
-                    place = sent[: number + 1].count(sent[number])
+                    ordinal = sent[: number + 1].count(sent[number])
                     for hit in (hit for hit in hits if hit.fault == fault):
                         lost, late, twice = faults_of_one(
-                            event.tick, *sent[number], place, hit.ticks
+                            event.tick, *sent[number], ordinal, hit.ticks
                         )
                         if hit.effect.fate or hit.effect.copies or hit.ticks:
                             singles.append(
@@ -354,27 +364,31 @@ def _singles(small: ShrinkState, fault: MessageFault) -> list[Action]:
     return singles
 
 
-def _finish_steps(small: ShrinkState) -> None:
+def _finish_steps(state: ShrinkState) -> None:
     """Try to replace each crash within a step by an ordinary crash in that tick or the next."""
-    for fault in [one for one in small.actions if isinstance(one, StepCrash)]:
+    for fault in [action for action in state.actions if isinstance(action, StepCrash)]:
         incidents = IncidentTracker()
-        RunInputs.of(small.scenario, small.seed).play([incidents])
-        struck = [one.began for one in incidents.all if one.within and one.action == fault]
-        for tick in (tick + later for tick in struck for later in (0, 1)):
-            if fault in small.actions:
-                _replace(small, small.actions.index(fault), [Fail(tick, fault.sender)])
+        RunInputs.of(state.scenario, state.seed).play([incidents])
+        crash_ticks = [
+            incident.began
+            for incident in incidents.all
+            if incident.within and incident.action == fault
+        ]
+        for tick in (tick + later for tick in crash_ticks for later in (0, 1)):
+            if fault in state.actions:
+                _replace(state, state.actions.index(fault), [Fail(tick, fault.sender)])
 
 
-def _reduce_effects(small: ShrinkState) -> None:
+def _reduce_effects(state: ShrinkState) -> None:
     """Try to weaken each fault, for example by making it shorter, rarer or affect fewer links."""
-    place = 0
-    while place < len(small.actions):
-        action = small.actions[place]
+    index = 0
+    while index < len(state.actions):
+        action = state.actions[index]
         if not isinstance(action, ClientOperation) and any(
-            _replace(small, place, [variant]) for variant in _variants(action, small.scenario)
+            _replace(state, index, [variant]) for variant in _variants(action, state.scenario)
         ):
             continue
-        place += 1
+        index += 1
 
 
 def _variants(action: Action, scenario: Scenario) -> Iterator[Action]:
@@ -388,37 +402,37 @@ def _variants(action: Action, scenario: Scenario) -> Iterator[Action]:
             )
 
 
-def _simplify_clients(small: ShrinkState) -> None:
+def _simplify_clients(state: ShrinkState) -> None:
     """Try to replace each write by a read, and to reuse the coordinators of earlier operations."""
-    for place, action in enumerate(small.actions):
+    for index, action in enumerate(state.actions):
         if isinstance(action, ClientOperation):
             read: Action | None = Read(action.tick, action.key, None, action.via)
-            if workload := small.scenario.workload:
+            if workload := state.scenario.workload:
                 read = workload.final_read(action.tick, action.key, action.via)
-            simpler = read if read and _replace(small, place, [read]) else action
-            for via in dict.fromkeys(vars(one).get("via") for one in small.actions[:place]):
+            simpler = read if read and _replace(state, index, [read]) else action
+            for via in dict.fromkeys(vars(earlier).get("via") for earlier in state.actions[:index]):
                 if via == action.via or (
-                    via and _replace(small, place, [simpler.replace(via=via)])
+                    via and _replace(state, index, [simpler.replace(via=via)])
                 ):
                     break
 
 
-def _cut_links(small: ShrinkState) -> None:
+def _cut_links(state: ShrinkState) -> None:
     """Try to replace each lossy network fault by one-tick cuts of the links that matter."""
-    place = 0
-    while place < len(small.actions):
-        fault = small.actions[place]
+    index = 0
+    while index < len(state.actions):
+        fault = state.actions[index]
         if isinstance(fault, NetworkFault) and not isinstance(fault, Cut | MessageFault):
-            trial = copy(small)
-            if _replace(trial, place, _cuts(small, fault)):
+            trial = copy(state)
+            if _replace(trial, index, _cuts(state, fault)):
                 _leave_out(trial)
-                if len(trial.actions) <= len(small.actions) + 1:
-                    vars(small).update(vars(trial))
-            small.runs = trial.runs
-        place += 1
+                if len(trial.actions) <= len(state.actions) + 1:
+                    vars(state).update(vars(trial))
+            state.runs = trial.runs
+        index += 1
 
 
-def _cuts(small: ShrinkState, fault: NetworkFault) -> list[Action]:
+def _cuts(state: ShrinkState, fault: NetworkFault) -> list[Action]:
     """Return one-tick cuts that cover the store messages lost while `fault` was active."""
     lost: dict[tuple[int, int], set[int]] = {}
 
@@ -428,8 +442,8 @@ def _cuts(small: ShrinkState, fault: NetworkFault) -> list[Action]:
                 if fate in (LOST, CUT):
                     lost.setdefault((event.tick, source), set()).add(target)
 
-    RunInputs.of(small.scenario, small.seed).play([_Callback(on_event)], trace=True)
-    end = small.scenario.ticks if fault.end_tick is None else fault.end_tick
+    RunInputs.of(state.scenario, state.seed).play([_Callback(on_event)], trace=True)
+    end = state.scenario.ticks if fault.end_tick is None else fault.end_tick
     return [
         Cut(tick, LinkSet((source,), tuple(sorted(targets))), tick + 1)
         for (tick, source), targets in lost.items()
@@ -437,83 +451,83 @@ def _cuts(small: ShrinkState, fault: NetworkFault) -> list[Action]:
     ]
 
 
-def _replace(small: ShrinkState, place: int, actions: Iterable[Action]) -> bool:
+def _replace(state: ShrinkState, index: int, actions: Iterable[Action]) -> bool:
     """Try to replace one action of the timeline by `actions`, and return whether that was kept."""
-    return small.try_change([*small.actions[:place], *actions, *small.actions[place + 1 :]])
+    return state.try_change([*state.actions[:index], *actions, *state.actions[index + 1 :]])
 
 
-def _assume_more(small: ShrinkState) -> None:
+def _assume_more(state: ShrinkState) -> None:
     """Try to restore each assumption that the scenario drops with `ALLOW`."""
-    for name in (small.scenario.allow or "").replace(",", " ").split():
-        others = [one for one in (small.scenario.allow or "").split(",") if one != name]
-        small.try_change(rules={"allow": ",".join(others) or None})
+    for name in (state.scenario.allow or "").replace(",", " ").split():
+        others = [other for other in (state.scenario.allow or "").split(",") if other != name]
+        state.try_change(rules={"allow": ",".join(others) or None})
 
 
-def _drop_settings(small: ShrinkState) -> None:
+def _drop_settings(state: ShrinkState) -> None:
     """Try to reset the seed and each setting to its default, unless the peers rely on it."""
     quorums = "read_quorum", "write_quorum"
     kept = {"peers", "ticks", "seed", "rules", "allow"}
-    kept.update(profile_of(small.scenario).kept_settings(small.broken))
-    for rule in fields(ScenarioSettings):
-        default = small.scenario.replicas // 2 + 1 if rule.name in quorums else rule.default
-        if rule.name not in kept and getattr(small.scenario, rule.name) != default:
+    kept.update(profile_of(state.scenario).kept_settings(state.broken))
+    for field in fields(ScenarioSettings):
+        default = state.scenario.replicas // 2 + 1 if field.name in quorums else field.default
+        if field.name not in kept and getattr(state.scenario, field.name) != default:
             # Reset the quorums together with the number of replicas, so that they still overlap.
-            along = quorums if rule.name == "replicas" else ()
+            along = quorums if field.name == "replicas" else ()
             defaults = {name: getattr(ScenarioSettings, name) for name in along}
-            small.try_change(rules={rule.name: default, **defaults})
-    usual = ScenarioSettings.seed
-    if small.seed != usual:
-        small.try_change(seed=usual)
+            state.try_change(rules={field.name: default, **defaults})
+    default_seed = ScenarioSettings.seed
+    if state.seed != default_seed:
+        state.try_change(seed=default_seed)
 
 
-def _drop_peers(small: ShrinkState) -> None:
+def _drop_peers(state: ShrinkState) -> None:
     """Try smaller groups, smallest first, and renumber the peers that the actions name to fit.
 
     A smaller ring gives a key other replicas, so we also try a few other names for the first key.
     """
-    if not profile_of(small.scenario).shrinks_group or _rests_on_size(small):
+    if not profile_of(state.scenario).shrinks_group or _rests_on_size(state):
         return
-    named = sorted({peer for action in small.actions for peer in action.peers})
-    for peers in range(max(1, len(named)), small.scenario.peers):
+    named = sorted({peer for action in state.actions for peer in action.peers})
+    for peers in range(max(1, len(named)), state.scenario.peers):
         free = [peer for peer in range(1, peers + 1) if peer not in named]
         names = {peer: free.pop(0) for peer in named if peer > peers}
-        actions = [action.rename_peers(names) for action in small.actions]
-        if small.try_change(actions, rules={"peers": peers}) or any(
-            small.try_change(_with_key(actions, word), rules={"peers": peers}) for word in WORDS[:6]
+        actions = [action.rename_peers(names) for action in state.actions]
+        if state.try_change(actions, rules={"peers": peers}) or any(
+            state.try_change(_with_key(actions, word), rules={"peers": peers}) for word in WORDS[:6]
         ):
             return
 
 
-def _rests_on_size(small: ShrinkState) -> bool:
+def _rests_on_size(state: ShrinkState) -> bool:
     """Return whether a liveness violation depends on the current group size.
 
     That is so if a peer stays down, and the node's `tolerates` applies only to this size.
     """
-    crashes = sum(isinstance(one, Fail | StepCrash) for one in small.actions)
+    crashes = sum(isinstance(action, Fail | StepCrash) for action in state.actions)
     return (
-        small.scenario.capabilities.recovery.is_for_one_size
-        and small.broken.property in ("progress", "convergence", "eventually")
-        and crashes > sum(isinstance(one, Restart) for one in small.actions)
+        state.scenario.capabilities.recovery.is_for_one_size
+        and state.broken.property in ("progress", "convergence", "eventually")
+        and crashes > sum(isinstance(action, Restart) for action in state.actions)
     )
 
 
-def _drop_bystanders(small: ShrinkState) -> None:
+def _drop_bystanders(state: ShrinkState) -> None:
     """Try to remove each peer that appears only in the link lists of network faults.
 
     The peer with the highest number takes over the number of the removed peer.
     """
-    if _rests_on_size(small):
+    if _rests_on_size(state):
         return
-    for peer in range(small.scenario.peers, 0, -1):
-        last = small.scenario.peers
-        actions = [_without_peer(action, peer) for action in small.actions]
+    for peer in range(state.scenario.peers, 0, -1):
+        last = state.scenario.peers
+        actions = [_without_peer(action, peer) for action in state.actions]
         if (
             last > 2
-            and actions != [*small.actions]
-            and not any(peer in one.peers for one in actions)
+            and actions != [*state.actions]
+            and not any(peer in action.peers for action in actions)
         ):
-            small.try_change(
-                [one.rename_peers({last: peer}) for one in actions], rules={"peers": last - 1}
+            state.try_change(
+                [action.rename_peers({last: peer}) for action in actions], rules={"peers": last - 1}
             )
 
 
@@ -522,7 +536,7 @@ def _without_peer(action: Action, peer: int) -> Action:
     if not (links := vars(action).get("links")):
         return action
     here, there = (
-        side and (tuple(one for one in side if one != peer) or side) for side in links[:2]
+        side and (tuple(other for other in side if other != peer) or side) for side in links[:2]
     )
     return action.replace(links=links._replace(sources=here, targets=there))
 
@@ -530,27 +544,27 @@ def _without_peer(action: Action, peer: int) -> Action:
 def _with_key(actions: Iterable[Action], word: str) -> list[Action]:
     """Return `actions` with the first key that they use renamed to `word` everywhere."""
     actions = [*actions]
-    keys = [vars(one)["key"] for one in actions if "key" in vars(one)]
+    keys = [vars(action)["key"] for action in actions if "key" in vars(action)]
     return [
-        one.replace(key=word) if keys and vars(one).get("key") == keys[0] else one
-        for one in actions
+        action.replace(key=word) if keys and vars(action).get("key") == keys[0] else action
+        for action in actions
     ]
 
 
-def _close_gaps(small: ShrinkState) -> None:
+def _close_gaps(state: ShrinkState) -> None:
     """Try to shorten the gaps between actions, without moving any before the group has formed."""
-    place = 0
-    while place < len(small.actions):
-        before = small.actions[place - 1].tick if place else settle_tick(small.scenario)
-        gap = small.actions[place].tick - before
+    index = 0
+    while index < len(state.actions):
+        before = state.actions[index - 1].tick if index else settle_tick(state.scenario)
+        gap = state.actions[index].tick - before
         while gap > 0:
-            if small.try_change(
-                [_sooner(one, before, gap) for one in small.actions],
-                rules={"ticks": small.scenario.ticks - gap},
+            if state.try_change(
+                [_sooner(action, before, gap) for action in state.actions],
+                rules={"ticks": state.scenario.ticks - gap},
             ):
                 break
             gap //= 2
-        place += 1
+        index += 1
 
 
 def _sooner(action: Action, after: int, ticks: int) -> Action:
@@ -564,29 +578,32 @@ def _sooner(action: Action, after: int, ticks: int) -> Action:
     return action.replace(**values) if values else action
 
 
-def _name(small: ShrinkState) -> None:
+def _name(state: ShrinkState) -> None:
     """Try to replace the generated keys and values by readable words."""
-    keys = dict.fromkeys(vars(one)["key"] for one in small.actions if "key" in vars(one))
+    keys = dict.fromkeys(vars(action)["key"] for action in state.actions if "key" in vars(action))
     for key in keys:
         for word in (*WORDS, *(f"tea{number}" for number in range(2, 100))):
-            if word in keys or small.try_change(
+            if word in keys or state.try_change(
                 [
-                    one.replace(key=word) if vars(one).get("key") == key else one
-                    for one in small.actions
+                    action.replace(key=word) if vars(action).get("key") == key else action
+                    for action in state.actions
                 ]
             ):
                 break
-    written = [one for one in small.actions if getattr(one, "value", None) is not None]
+    written = [action for action in state.actions if getattr(action, "value", None) is not None]
     names = next((words for words in VALUES if len(words) >= len(written)), ())
     words = dict(zip(map(id, written), names, strict=False))
-    small.try_change(
-        [one.replace(value=words[id(one)]) if id(one) in words else one for one in small.actions]
+    state.try_change(
+        [
+            action.replace(value=words[id(action)]) if id(action) in words else action
+            for action in state.actions
+        ]
     )
 
 
-def _end_round(small: ShrinkState) -> None:
+def _end_round(state: ShrinkState) -> None:
     """Try to end the run at a multiple of 10 that is at least 5 ticks after the violation.
 
     The extra ticks let the user see the consequences.
     """
-    small.try_change(rules={"ticks": -(-(small.broken.tick + 5) // 10) * 10})
+    state.try_change(rules={"ticks": -(-(state.broken.tick + 5) // 10) * 10})

@@ -39,7 +39,7 @@ def draws_step_crashes(scenario: Scenario, dice: Dice) -> bool:
         profile_of(scenario).crashes_within_steps and assumed.partial_steps and assumed.crashes != 0
     ):
         return False
-    if any(isinstance(one, StepCrash) for one in scenario.timeline):
+    if any(isinstance(action, StepCrash) for action in scenario.timeline):
         return False  # A peer can have only one crash point at a time.
     return dice.chance(_SHARE_IF_LOSSY if assumed.loss else _SHARE_IF_RELIABLE)
 
@@ -112,16 +112,16 @@ class RandomCrashPoint:
         if self._skipped:
             self._skipped -= 1
             return None
-        dice, line = self._dice, self._line(peer, kind, targets)
-        if not self._admit(line, now + dice.choose((1, 1, 1, 2, dice.ticks(10), dice.ticks(30)))):
+        dice, crash = self._dice, self._line(peer, kind, targets)
+        if not self._admit(crash, now + dice.choose((1, 1, 1, 2, dice.ticks(10), dice.ticks(30)))):
             return None
-        told = () if line.is_before else vars(line).get("to") or targets
+        receivers = () if crash.is_before else vars(crash).get("to") or targets
         self._left -= 1
         if self._left:
-            self._aim([one for one in told if one != peer])
+            self._aim([receiver for receiver in receivers if receiver != peer])
         else:
             self.end()
-        return told
+        return receivers
 
     def _line(self, peer: int, kind: str, targets: Sequence[int]) -> StepCrash:
         """Return a fault that crashes `peer` before, after or in the middle of this send."""
@@ -150,7 +150,7 @@ def with_step_crashes(scenario: Scenario, seed: int, dice: Dice, calm: int) -> S
     def admit(fault: StepCrash, back: int) -> bool:
         if is_allowed := bool(confinement.admit(fault)):
             lines.append(fault)
-            restarts[back].append(Restart(back, fault.sender, True))
+            restarts[back].append(Restart(back, fault.sender, keep=True))
         return is_allowed
 
     crash_point = RandomCrashPoint(cluster, dice, profile_of(scenario).message_kinds(), admit)

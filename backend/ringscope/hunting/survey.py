@@ -51,10 +51,10 @@ def survey(scenario: Scenario) -> Survey:
     majority. But a node may be written for one size. A smaller size is therefore used only if it
     passes a fault-free trial run, or if the node's assumptions declare it.
     """
-    is_free, smaller = has_only_demo_lines(scenario), _smaller_sizes(scenario)
+    may_resize, smaller = has_only_demo_lines(scenario), _smaller_sizes(scenario)
     profile = profile_of(scenario)
     if not profile.is_unknown_code:
-        sizes = [*smaller[:1] * 3, *smaller[1:] * 3, scenario.peers] if is_free else []
+        sizes = [*smaller[:1] * 3, *smaller[1:] * 3, scenario.peers] if may_resize else []
         kinds = profile.message_kinds()
         return Survey(sizes, Triggers(_triggers(kinds, ()), (), kinds))
     trials = {size: _Trial(scenario, size) for size in smaller or [scenario.peers]}
@@ -65,8 +65,8 @@ def survey(scenario: Scenario) -> Survey:
     # A server is not a replica, so with a server it takes the second size to get three replicas.
     smallest, second = (3, 8) if triggers.servers else (14, 1)
     sizes = [*fitting[:1] * smallest, *fitting[1:2] * second, *fitting[2:] * 4]
-    sizes += [scenario.peers] * (2 if fitting[2:] else 5) if is_free else []
-    sizes += [size for size in _declared_sizes(scenario) if size not in sizes] if is_free else []
+    sizes += [scenario.peers] * (2 if fitting[2:] else 5) if may_resize else []
+    sizes += [size for size in _declared_sizes(scenario) if size not in sizes] if may_resize else []
     return Survey(sizes, triggers)
 
 
@@ -102,8 +102,8 @@ def _smaller_sizes(scenario: Scenario) -> list[int]:
 @lru_cache(maxsize=256)
 def bare_scenario(scenario: Scenario, peers: int, ticks: int) -> Scenario:
     """Return a copy of `scenario` with `peers` peers, `ticks` ticks and no actions."""
-    none = {"crud_test": None, "single_failure": None, "drop_messages": None}
-    return scenario.with_(name=None, peers=peers, ticks=ticks, timeline=(), **none)
+    no_course_test = {"crud_test": None, "single_failure": None, "drop_messages": None}
+    return scenario.with_(name=None, peers=peers, ticks=ticks, timeline=(), **no_course_test)
 
 
 @lru_cache(maxsize=16)
@@ -146,7 +146,8 @@ class _Trial:
         ticks = self._settled + 2 * scenario.operation_timeout + 2
         bare = bare_scenario(scenario, peers, ticks)
         if isolated:
-            bare = bare.with_actions([Cut(0, LinkSet((isolated,), None, True, "targets"), None)])
+            links = LinkSet((isolated,), None, both=True, others="targets")
+            bare = bare.with_actions([Cut(0, links, None)])
         self.goes_well = first_violation(bare, 1, (), self._play) is None
 
     def _play(self, cluster: Cluster, observers: EventDispatcher) -> None:
@@ -160,7 +161,7 @@ class _Trial:
                 clients.close()
             observers.dispatch(cluster.step())
             if self._settled * 2 // 3 < cluster.tick <= self._settled:
-                self._idle.update(one[2].kind for one in cluster.network.store_sent)
+                self._idle.update(envelope[2].kind for envelope in cluster.network.store_sent)
             if cluster.tick > self._settled:
                 self._note(cluster, watcher)
         watcher.report(0)
@@ -209,7 +210,7 @@ class _Trial:
         return {
             trigger
             for trigger, ticks in self._shown.items()
-            if trigger.sort != "role" and len(ticks) > 2 and all(one == {peer} for one in ticks)
+            if trigger.sort != "role" and len(ticks) > 2 and all(peers == {peer} for peers in ticks)
         }
 
     def _servers(self) -> list[int]:
@@ -220,8 +221,8 @@ class _Trial:
         """
         size = self._peers
         return [
-            place
-            for place, peer in ((0, 1), (-1, size))
+            position
+            for position, peer in ((0, 1), (-1, size))
             if size > 2
             and (jobs := self._jobs(peer))
             and jobs & _Trial(self._scenario, size, peer)._jobs(peer)

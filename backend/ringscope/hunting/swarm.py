@@ -68,42 +68,50 @@ class Swarm:
     ) -> None:
         profile = profile_of(scenario)
         self._limits_lost_state = limits_lost_state
-        ends_calm = number % profile.calm_period() == 0
+        checks_liveness = number % profile.calm_period() == 0
         dice = self._dice = Dice(randbelow, profile.stretches())
-        own_dice = step_draws and Dice(step_draws, profile.stretches())
-        self._crash_dice = own_dice if own_dice and draws_step_crashes(scenario, own_dice) else None
+        step_dice = step_draws and Dice(step_draws, profile.stretches())
+        self._crash_dice = (
+            step_dice if step_dice and draws_step_crashes(scenario, step_dice) else None
+        )
         self._original, self._operations = scenario, operations
         sizes, self._triggers = survey(scenario)
         if limits_lost_state and scenario.assumptions.restarts and dice.chance(_AIMED_LOSS_PERCENT):
             self._tactic = draw_loss_tactic(dice, self._triggers)
         else:
             self._tactic = draw_tactic(dice, self._triggers, number)
-        is_own = not sizes or dice.chance(self._tactic.own_group)
+        keeps_size = not sizes or dice.chance(self._tactic.own_group)
         if self._crash_dice and isinstance(scenario.assumptions.crashes, int):
-            is_own = True  # In a smaller group, that many crashes might leave fewer than two peers.
-        self._peers = peers = scenario.peers if is_own else dice.choose(sizes)
+            keeps_size = (
+                True  # In a smaller group, that many crashes might leave fewer than two peers.
+            )
+        self._peers = peers = scenario.peers if keeps_size else dice.choose(sizes)
         # `_lost` is the number of peers that stay down after the faults end.
-        claim, self._lost = scenario.capabilities.recovery, 0
-        if ends_calm and claim.tolerates and dice.chance(65):
-            self._peers = peers = scenario.peers if claim.is_for_one_size else peers
-            self._lost = min(claim.may_be_down(peers), scenario.assumptions.most_crashed(peers))
+        recovery, self._lost = scenario.capabilities.recovery, 0
+        if checks_liveness and recovery.tolerates and dice.chance(65):
+            self._peers = peers = scenario.peers if recovery.is_for_one_size else peers
+            self._lost = min(recovery.may_be_down(peers), scenario.assumptions.most_crashed(peers))
         # Without restarts, liveness would never be due after more crashes than the node tolerates.
-        has_final_crashes = ends_calm and claim.tolerates and not scenario.assumptions.restarts
-        self._max_crashed = claim.may_be_down(peers) if has_final_crashes else None
+        has_final_crashes = (
+            checks_liveness and recovery.tolerates and not scenario.assumptions.restarts
+        )
+        self._max_crashed = recovery.may_be_down(peers) if has_final_crashes else None
         has_lists = scenario.capabilities.has_member_lists
         self._first = settle_tick(scenario) if has_lists else scenario.start_tick(peers)
         self._first = max(self._first, scenario.capabilities.settle_ticks)
-        last = max((one.tick for one in scenario.timeline), default=scenario.ticks * 3 // 4)
+        last = max((action.tick for action in scenario.timeline), default=scenario.ticks * 3 // 4)
         if not sizes:  # Start at a random tick, so that faults can overlap the user's actions.
             self._first += randbelow(max(1, last - self._first))
         self._calm = min(self._first + self._tactic.length, MAX_TICKS)
         self._pivot = 1 + randbelow(peers)
         self._lasting = [*self._message_faults(), *self._other_faults()]
-        self._recovery = _recovery(scenario, self._lasting) if ends_calm else 0
-        self._recovery += profile.watch_ticks(number) if ends_calm else 0
+        self._recovery = _recovery(scenario, self._lasting) if checks_liveness else 0
+        self._recovery += profile.watch_ticks(number) if checks_liveness else 0
         # Rebooting all peers at the end lets the final reads reveal data that was not on disk.
         has_disks = scenario.capabilities.relies_on_disk
-        self._ends_with_outage = ends_calm and has_disks and not self._lost and dice.chance(35)
+        self._ends_with_outage = (
+            checks_liveness and has_disks and not self._lost and dice.chance(35)
+        )
         ending = self._recovery + scenario.operation_timeout + 2 if self._recovery else dice.ending
         # The final reads wait for a leader. Without leaders, they need the extra time because they
         # preempt each other.
@@ -114,7 +122,7 @@ class Swarm:
             # The operations of `Clients.probes` run one after the other.
             ending += len(workload.handled) * (scenario.operation_timeout + 2)
         self._writes_from = self._calm + ending
-        self._writes_at_end = ends_calm and profile.writes_after_calm()
+        self._writes_at_end = checks_liveness and profile.writes_after_calm()
         if self._writes_at_end:
             ending += min(peers, _LAST_WRITERS) * (scenario.operation_timeout + 2)
         ticks = min(self._calm + ending, MAX_TICKS)
@@ -146,7 +154,7 @@ class Swarm:
         `cluster` must be a new cluster for `self.scenario`.
         """
         watcher = watcher or CoverageWatcher(cluster, Reached())
-        dice, calm, tactic = self._dice, self._calm, self._tactic
+        dice, faults_end, tactic = self._dice, self._calm, self._tactic
         play(cluster, observers, self._first)
         confinement = Confinement(
             self.scenario,
@@ -160,7 +168,7 @@ class Swarm:
         for fault in self._lasting if is_varied else confinement.with_substitutes(self._lasting):
             due[fault.tick].append(fault)
         clients = Clients(self._original, cluster, self.actions, dice, self._operations)
-        clients.follow(tactic, self._triggers, calm)
+        clients.follow(tactic, self._triggers, faults_end)
         nemesis = Nemesis(
             cluster,
             self.actions,
@@ -168,19 +176,21 @@ class Swarm:
             tactic,
             self._triggers,
             clients,
-            calm,
+            faults_end,
             confinement,
             self._pivot,
         )
         self._replays = nemesis.replays
         crash_point = None
-        if own := self._crash_dice:
-            crash_point = RandomCrashPoint(cluster, own, self._triggers.kinds, nemesis.admit_crash)
+        if crash_dice := self._crash_dice:
+            crash_point = RandomCrashPoint(
+                cluster, crash_dice, self._triggers.kinds, nemesis.admit_crash
+            )
             crash_point.begin()
-        while cluster.tick < calm:
+        while cluster.tick < faults_end:
             for fault in due.pop(cluster.tick, ()):
                 nemesis.inject(cast(Fault, fault))
-            if cluster.tick == calm - 1 and self._ends_with_outage:
+            if cluster.tick == faults_end - 1 and self._ends_with_outage:
                 nemesis.reboot(range(1, cluster.size + 1))
             nemesis.strike()
             clients.ask()
@@ -193,14 +203,16 @@ class Swarm:
         play(
             cluster,
             observers,
-            calm + (self._recovery or self._rest + 1 + dice.randbelow(dice.ending // 2)),
+            faults_end + (self._recovery or self._rest + 1 + dice.randbelow(dice.ending // 2)),
         )
         if self._recovery:
             _probe(cluster, observers, clients, clients.probes())
         if not cluster.finished:
-            faults = [one for one in self.actions if isinstance(one, Fault)]
-            over = max((getattr(one, "until", None) or one.tick for one in faults), default=0)
-            clients.close(is_due=cluster.tick >= over + recovery_ticks(self.scenario))
+            faults = [action for action in self.actions if isinstance(action, Fault)]
+            last_fault_tick = max(
+                (getattr(fault, "until", None) or fault.tick for fault in faults), default=0
+            )
+            clients.close(is_due=cluster.tick >= last_fault_tick + recovery_ticks(self.scenario))
             if self._writes_at_end:
                 play(cluster, observers, self._writes_from)
                 _probe(cluster, observers, clients, clients.last_writes(_LAST_WRITERS))
@@ -244,7 +256,7 @@ class Swarm:
             others = [peer for peer in range(1, self._peers + 1) if peer != self._pivot]
             here = tuple(sorted(dice.sample(others, len(others) // 2)))
             there = tuple(peer for peer in others if peer not in here)
-            link, ticks = LinkSet(here, there, True), dice.ticks(8, 16)
+            link, ticks = LinkSet(here, there, both=True), dice.ticks(8, 16)
             yield dice.choose((Cut(now, link, until), Delay(now, (ticks, ticks), link, until)))
         if dice.chance(10):
             by = dice.choose((1, -1)) * dice.ticks(5, 20, 50)
@@ -259,7 +271,7 @@ class Swarm:
             return None
         peer = (1 + dice.randbelow(self._peers),)
         return dice.choose(
-            (LinkSet(peer, None, False, "targets"), LinkSet(None, peer, False, "sources"))
+            (LinkSet(peer, None, others="targets"), LinkSet(None, peer, others="sources"))
         )
 
 
@@ -282,11 +294,13 @@ def _probe(
             clients.probe(operation)
         while cluster.tick < until:
             observers.dispatch(events := cluster.step())
-            if any(type(one) is OperationEnded and one.outcome not in failures for one in events):
+            if any(
+                type(event) is OperationEnded and event.outcome not in failures for event in events
+            ):
                 return
 
 
 def _recovery(scenario: Scenario, faults: Sequence[Action]) -> int:
     """Return the number of ticks from the end of `faults` until liveness is due."""
-    spans = [span for one in faults for span in vars(one).values() if type(span) is tuple]
+    spans = [span for fault in faults for span in vars(fault).values() if type(span) is tuple]
     return recovery_ticks(scenario) + max((most for _, most in spans), default=0) + 1

@@ -64,13 +64,13 @@ def _regicide(dice: Dice, triggers: Triggers) -> Tactic:
     """Return a tactic that cuts off or stops each new leader, and then sends it operations."""
     weather = Weather(late=dice.choose((0, 0, 0, 30)), twice=dice.choose((0, 0, 0, 100)))
     fault: FaultName = dice.choose((*("isolate",) * 5, "stall", "cut", "pause", "crash"))
-    crowned, target = [dice.choose(triggers.prominent)], _target_of(fault)
+    becomes_leader, target = [dice.choose(triggers.prominent)], _target_of(fault)
     if dice.chance(45):  # This variant has only one or two faults, but more client load.
-        start = Start(crowned, 100, dice.ticks(12, 30), dice.ticks(8))
+        start = Start(becomes_leader, 100, dice.ticks(12, 30), dice.ticks(8))
         phase = Phase(start, target, fault, End(dice.ticks(80)), Sides(dice.choose((0, 2))))
         most, load = dice.choose((1, 2)), dice.choose((1, 2, 3))
         return Tactic(dice.ticks(55, 70), [phase], weather, most, load, checks=100)
-    start = Start(crowned, 100, dice.ticks(3, 12, 12), dice.ticks(8))
+    start = Start(becomes_leader, 100, dice.ticks(3, 12, 12), dice.ticks(8))
     end = End(dice.ticks(80), "trigger" if dice.chance(35) else "next")
     phase = Phase(start, target, fault, end, Sides(dice.choose((1, 1, 2, 4))))
     load, checks = dice.choose((0, 0, 1)), dice.choose((0, 50))
@@ -83,7 +83,7 @@ def _rival(dice: Dice, triggers: Triggers) -> Tactic:
     The second fault comes when the follower starts an election. The other peers have just been in
     contact with the leader, so this tests whether they keep their promises to it, such as a lease.
     """
-    asking = [Trigger("gets", kind) for kind in triggers.rare]
+    election = [Trigger("gets", kind) for kind in triggers.rare]
     shunned = Phase(
         Start([Trigger("served")], 100, dice.ticks(14), patience=dice.ticks(45)),
         Target("follower", "alone"),
@@ -91,7 +91,7 @@ def _rival(dice: Dice, triggers: Triggers) -> Tactic:
         End(dice.ticks(120), "next"),
     )
     deposed = Phase(
-        Start(asking, 100, dice.ticks(0, 0, 2), patience=dice.ticks(30)),
+        Start(election, 100, dice.ticks(0, 0, 2), patience=dice.ticks(30)),
         Target("leader", reboots="pivots" if dice.chance(65) else "nobody"),
         "isolate",
         End(dice.ticks(120), "next"),

@@ -169,10 +169,10 @@ def _(param: FlagType, randbelow: RandBelow, at: GenerationContext) -> bool:
 def _(param: LinksType, randbelow: RandBelow, at: GenerationContext) -> LinkSet:
     if at.peers == 1:
         return LinkSet(None, None)
-    one, other, both = 1 + randbelow(at.peers), 1 + randbelow(at.peers), randbelow(2) == 1
-    if one == other:
-        return LinkSet((one,), None, both, "targets")
-    return LinkSet((one,), (other,), both)
+    source, target, both = 1 + randbelow(at.peers), 1 + randbelow(at.peers), randbelow(2) == 1
+    if source == target:
+        return LinkSet((source,), None, both, "targets")
+    return LinkSet((source,), (target,), both)
 
 
 @random_value.register
@@ -220,7 +220,7 @@ def _(param: UntilType, value: int | None, at: GenerationContext) -> Iterable[in
 @smaller_values.register
 def _(param: SpanType, value: tuple[int, int], at: GenerationContext) -> Iterable[tuple[int, int]]:
     least, most = value
-    yield from ((one, one) for one in _between(1, most))
+    yield from ((ticks, ticks) for ticks in _between(1, most))
     if least < most:
         yield most, most
 
@@ -240,10 +240,10 @@ def _(param: LinksType, value: LinkSet | None, at: GenerationContext) -> Iterabl
     """Yield subsets of the links: those of one peer, one direction, or fewer peers on a side."""
     all_peers = range(1, at.peers + 1)
     if value is None:
-        yield from (LinkSet((peer,), None, True, "targets") for peer in all_peers)
+        yield from (LinkSet((peer,), None, both=True, others="targets") for peer in all_peers)
         return
-    here = value.sources or [one for one in all_peers if one not in (value.targets or ())]
-    there = value.targets or [one for one in all_peers if one not in (value.sources or ())]
+    here = value.sources or [peer for peer in all_peers if peer not in (value.targets or ())]
+    there = value.targets or [peer for peer in all_peers if peer not in (value.sources or ())]
     if value.both:
         yield LinkSet(tuple(here), tuple(there))
         yield LinkSet(tuple(there), tuple(here))
@@ -260,10 +260,10 @@ def _(
     """Yield variants of a partition with fewer groups, or with fewer peers in one group."""
     if len(value) > 1:
         yield from _parts(value)
-    for place, group in enumerate(value):
+    for index, group in enumerate(value):
         if len(group) > 1:
             for fewer in _parts(group):
-                yield (*value[:place], fewer, *value[place + 1 :])
+                yield (*value[:index], fewer, *value[index + 1 :])
 
 
 @smaller_values.register

@@ -21,7 +21,10 @@ def _sizes(disk: object) -> object:
     It misses some changes, but a full `repr` would take about a ninth of the search's time.
     """
     values = dict.values(disk) if isinstance(disk, dict) else ()
-    return [len(one) if type(one) in _GROWING else type(one) in _PLAIN and one for one in values]
+    return [
+        len(value) if type(value) in _GROWING else type(value) in _PLAIN and value
+        for value in values
+    ]
 
 
 class Watch:
@@ -40,14 +43,14 @@ class Watch:
         self._idle, self._rare = {*triggers.idle}, {*triggers.rare}
         # The rare message kinds that a peer received just as it became leader.
         self._crowning: set[str] = set()
-        self._commands = {one.name for one in triggers.prominent if one.sort == "sends"}
+        self._commands = {trigger.name for trigger in triggers.prominent if trigger.sort == "sends"}
         self._kinds: set[str] = set()  # The message kinds seen in this phase.
         self._last_step = cluster.tick
         self._last_sent: dict[tuple[int, str], int] = {}
         self._stepping: list[int] = []
         self._with_new_role: Sequence[int] = ()
         self.expecting: list[int] = []
-        self._prominent = {one.name for one in triggers.prominent if one.sort == "role"}
+        self._prominent = {trigger.name for trigger in triggers.prominent if trigger.sort == "role"}
         self.sent: Sequence[Envelope[Any]] = ()
         self.heard: Sequence[Envelope[Any]] = ()
         self.traffic: list[Sequence[Envelope[Any]]] = []
@@ -64,10 +67,15 @@ class Watch:
         self.traffic.append(self.sent)
         self._with_new_role = self._taking(None)
         if self._prominent and roles is not self._earlier_roles:
-            leading = (one for one, own in roles.items() if not self._prominent.isdisjoint(own))
+            leading = (
+                peer
+                for peer, peer_roles in roles.items()
+                if not self._prominent.isdisjoint(peer_roles)
+            )
             self._clients.leaders = [*leading]
             for peer in self.crowned():
-                self._crowning |= {one[2].kind for one in self.heard if one[1] == peer} & self._rare
+                received = {envelope[2].kind for envelope in self.heard if envelope[1] == peer}
+                self._crowning |= received & self._rare
         self._note_senders()
 
     def _note_senders(self) -> None:
@@ -153,9 +161,9 @@ class Watch:
         if self._roles is self._earlier_roles:
             return ()
         peers = []
-        for peer, own in self._roles.items():
-            before = self._earlier_roles.get(peer, own if names is None else ())
-            if any(role not in before and (names is None or role in names) for role in own):
+        for peer, peer_roles in self._roles.items():
+            before = self._earlier_roles.get(peer, peer_roles if names is None else ())
+            if any(role not in before and (names is None or role in names) for role in peer_roles):
                 peers.append(peer)
         return peers
 
@@ -174,7 +182,7 @@ class Watch:
 
     def leaders(self, peers: Sequence[int]) -> list[int]:
         """Return the leaders among `peers`, or else the peer with the most recent traffic."""
-        leading = [one for one in peers if one in (self._clients.leaders or ())]
+        leading = [peer for peer in peers if peer in (self._clients.leaders or ())]
         return leading or self.busiest_first(peers, self._dice.ticks(8))[:1]
 
     def busiest_first(self, peers: Sequence[int], ticks: int = 0) -> list[int]:
@@ -182,5 +190,7 @@ class Watch:
 
         Only the last `ticks` ticks count, or all ticks if it is 0. Ties are broken at random.
         """
-        counts = Counter(peer for sent in self.traffic[-ticks:] for one in sent for peer in one[:2])
+        counts = Counter(
+            peer for sent in self.traffic[-ticks:] for envelope in sent for peer in envelope[:2]
+        )
         return sorted(self._dice.sample(peers, len(peers)), key=lambda peer: -counts[peer])

@@ -33,8 +33,8 @@ class CourseLimits:
 
     def __init__(self, scenario: Scenario) -> None:
         self._run = Disturbances(scenario)
-        own = MembersJoined, MembersRemoved, OperationStarted, CopyStored
-        kinds: list[Any] = [*DISTURBANCES, *own]
+        tracked = MembersJoined, MembersRemoved, OperationStarted, CopyStored
+        kinds: list[Any] = [*DISTURBANCES, *tracked]
         self.handlers = dict.fromkeys(kinds, self.on_event)
         self.taken_for_dead: set[int] = set()
         self.removed: dict[tuple[int, int], int] = {}
@@ -70,7 +70,7 @@ class CourseLimits:
     def racing(self) -> list[OperationStarted]:
         """Return the operations that began within a few ticks of a removal or restored copy."""
         near = {tick + apart for tick in self._repairs for apart in range(-_NEAR, _NEAR + 1)}
-        return [one for one in self._operations if one.tick in near]
+        return [operation for operation in self._operations if operation.tick in near]
 
     def missed_write(self, key: str | None) -> int | None:
         """Return the first tick at which a replica may have missed a write of `key`, or None.
@@ -78,11 +78,17 @@ class CourseLimits:
         This includes a missed copy during re-replication. The assignment's design never repairs
         either. If `key` is None, the writes of all keys count.
         """
-        writes = [one for one in self._operations if one.writes and key in (one.key, None)]
-        first = min((one.tick for one in writes), default=None)
+        writes = [
+            operation
+            for operation in self._operations
+            if operation.writes and key in (operation.key, None)
+        ]
+        first = min((write.tick for write in writes), default=None)
         if first is None:
             return None
-        copied = (t for t in self._repairs if t in self._wrong_repairs or self._meets_fault(t))
+        copied = (
+            tick for tick in self._repairs if tick in self._wrong_repairs or self._meets_fault(tick)
+        )
         ticks = [*self._disturbed(writes), *(tick for tick in copied if tick >= first)]
         return min(ticks, default=None)
 
@@ -91,15 +97,17 @@ class CourseLimits:
 
         Returns None if the operation `transaction` was undisturbed.
         """
-        asked = [one for one in self._operations if one.transaction == transaction]
-        return min(self._disturbed(asked), default=None)
+        matching = [
+            operation for operation in self._operations if operation.transaction == transaction
+        ]
+        return min(self._disturbed(matching), default=None)
 
     def _disturbed(self, operations: list[OperationStarted]) -> list[int]:
-        racing = {one.transaction for one in self.racing()}
+        racing = {operation.transaction for operation in self.racing()}
         return [
-            one.tick
-            for one in operations
-            if one.transaction in racing or self._meets_fault(one.tick)
+            operation.tick
+            for operation in operations
+            if operation.transaction in racing or self._meets_fault(operation.tick)
         ]
 
     def _meets_fault(self, tick: int) -> bool:

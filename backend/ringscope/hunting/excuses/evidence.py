@@ -40,7 +40,9 @@ class Evidence:
         If `until` is None, all events are passed.
         """
         last = self.scenario.ticks if until is None else until
-        EventDispatcher([observer]).dispatch(takewhile(lambda one: one.tick <= last, self.events))
+        EventDispatcher([observer]).dispatch(
+            takewhile(lambda event: event.tick <= last, self.events)
+        )
         return observer
 
     @cached_property
@@ -80,12 +82,12 @@ class Evidence:
         If there is no such operation, return `tick`.
         """
         ended = {
-            one.transaction
-            for one in self.events
-            if type(one) is OperationEnded and (one.tick, one.key) == (tick, key)
+            event.transaction
+            for event in self.events
+            if type(event) is OperationEnded and (event.tick, event.key) == (tick, key)
         }
-        starts = (one for one in self.events if type(one) is OperationStarted)
-        return next((one.tick for one in starts if one.transaction in ended), tick)
+        starts = (event for event in self.events if type(event) is OperationStarted)
+        return next((start.tick for start in starts if start.transaction in ended), tick)
 
 
 class Group:
@@ -157,11 +159,11 @@ class Group:
             for observer in self.members - {peer}
         )
 
-    def are_parted(self, one: int, other: int) -> bool:
+    def are_parted(self, first: int, second: int) -> bool:
         """Return whether a fault has separated two peers at any time since both last started."""
-        since = max(self.presence.lives[peer].started for peer in (one, other))
+        since = max(self.presence.lives[peer].started for peer in (first, second))
         obstacles = self._faults.obstacles
-        return any(fault.cleared > since and fault.is_between(one, other) for fault in obstacles)
+        return any(fault.cleared > since and fault.is_between(first, second) for fault in obstacles)
 
     def _removes_live_member(self, now: int, observer: int, peer: int) -> bool:
         """Return whether `observer` wrongly removes `peer`, a live member, at tick `now`.

@@ -111,8 +111,8 @@ class KeyRisk:
     def is_restored(self) -> bool:
         """Return whether a write quorum of replicas has the newest version that clients saw."""
         replicas, copies = self.group.replicas(self.key or ""), self.copies
-        have = sum(copies.held.get(peer, OLDEST_VERSION) >= copies.seen for peer in replicas)
-        return have >= max(1, min(self.scenario.write_quorum, len(replicas)))
+        up_to_date = sum(copies.held.get(peer, OLDEST_VERSION) >= copies.seen for peer in replicas)
+        return up_to_date >= max(1, min(self.scenario.write_quorum, len(replicas)))
 
     def since_for(self, asked: int) -> int | None:
         """Return the first tick of the earliest risk that had not ended before tick `asked`.
@@ -168,10 +168,10 @@ class KeyRisk:
                     self._overlapped.add(other.transaction)
             self._pending[event.transaction] = event
         elif isinstance(event, OperationEnded):
-            one = self._pending.pop(event.transaction)
-            replaces = event.outcome == "success" and one.writes and _meaning(one)
-            if replaces and one.transaction not in self._overlapped:
-                return one.tick
+            start = self._pending.pop(event.transaction)
+            replaces = event.outcome == "success" and start.writes and _meaning(start)
+            if replaces and start.transaction not in self._overlapped:
+                return start.tick
         return -1
 
 
@@ -263,10 +263,10 @@ class SecondQuorum(KeyRisk):
         group, lives = self.group, self.group.presence.lives
         side = {peer} | (group.listed_by(peer) & group.presence.running)
         strangers = {
-            one
-            for one in side
-            if (lives[one].origin == "new" or lives[one].has_lost_disk)
-            and lives[one].started >= lives[holder].started
+            member
+            for member in side
+            if (lives[member].origin == "new" or lives[member].has_lost_disk)
+            and lives[member].started >= lives[holder].started
         }
         return peer not in strangers and len(side - strangers) < self._quorum <= len(side)
 

@@ -42,13 +42,15 @@ class QuorumsMissed(KeyRisk):
 
     def has_cause(self) -> bool:
         """Return whether an operation overlaps a write, or runs while the copies differ."""
-        asked, held = self._asked, self.copies.held
-        if len(asked) > 1 and any(one.writes for one in asked.values()):
+        pending, held = self._asked, self.copies.held
+        if len(pending) > 1 and any(operation.writes for operation in pending.values()):
             return True
-        peers = _concerned(self).union(*(one.replicas for one in asked.values()))
+        peers = _concerned(self).union(*(operation.replicas for operation in pending.values()))
         versions = {held.get(peer, OLDEST_VERSION) for peer in peers}
         # Versions created by the pending write do not count, since they cannot mislead that write.
-        return bool(asked) and sum(number not in asked for _, number, _ in versions) > 1
+        return (
+            bool(pending) and sum(transaction not in pending for _, transaction, _ in versions) > 1
+        )
 
 
 class Turnover(KeyRisk):

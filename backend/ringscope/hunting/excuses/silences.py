@@ -58,7 +58,9 @@ class Silences:
         """
         informants = (peer for removed, peer in self._removals[member] if removed <= tick)
         observers = dict.fromkeys([observer, *informants])
-        return next((one for peer in observers for one in self._faults(peer, member, tick)), None)
+        return next(
+            (began for peer in observers for began in self._faults(peer, member, tick)), None
+        )
 
     def by_chance(self, observer: int, member: int, tick: int) -> int | None:
         """Return the tick from which bad luck in gossip can explain a removal at `tick`, or None.
@@ -79,22 +81,30 @@ class Silences:
             if obstacles := self._obstacles(tick):
                 return obstacles[0].began
             causes += self._stops
-        return min((one for one in causes if first < one <= tick), default=None)
+        return min((cause for cause in causes if first < cause <= tick), default=None)
 
     def _obstacles(self, tick: int) -> list[Obstacle]:
         obstacles = self._run.disturbances.obstacles
-        return [one for one in obstacles if one.began <= tick < one.cleared + self._patience]
+        return [
+            obstacle
+            for obstacle in obstacles
+            if obstacle.began <= tick < obstacle.cleared + self._patience
+        ]
 
     def _faults(self, observer: int, member: int, tick: int) -> Iterator[int]:
         obstacles = self._obstacles(tick)
         if self._is_delay_bounded(member, tick):
-            obstacles = [one for one in obstacles if _may_lose(one.incident.fault)]
-        yield from (one.began for one in obstacles if one.is_between(observer, member))
-        for one in self._run.disturbances.faults_in_force(tick - self._patience, tick):
-            is_unbounded = isinstance(one.fault, Skew) and self._assumed.skew is None
-            if is_unbounded and one.peer in (observer, member):
-                yield one.began
-        of_links = [one for one in obstacles if isinstance(one.incident.fault, NetworkFault)]
+            obstacles = [obstacle for obstacle in obstacles if _may_lose(obstacle.incident.fault)]
+        yield from (
+            obstacle.began for obstacle in obstacles if obstacle.is_between(observer, member)
+        )
+        for incident in self._run.disturbances.faults_in_force(tick - self._patience, tick):
+            is_unbounded = isinstance(incident.fault, Skew) and self._assumed.skew is None
+            if is_unbounded and incident.peer in (observer, member):
+                yield incident.began
+        of_links = [
+            obstacle for obstacle in obstacles if isinstance(obstacle.incident.fault, NetworkFault)
+        ]
         yield from self._isolating(observer, of_links)
         yield from self._isolating(member, of_links)
 
@@ -111,10 +121,12 @@ class Silences:
     def _isolating(self, peer: int, obstacles: Sequence[Obstacle]) -> Iterator[int]:
         """Yield the start ticks of `obstacles`, once they cut `peer` off from several peers."""
         hindered: set[int] = set()
-        for one in obstacles:
-            hindered.update(p for p in self._peers if p != peer and one.is_between(peer, p))
+        for obstacle in obstacles:
+            hindered.update(
+                other for other in self._peers if other != peer and obstacle.is_between(peer, other)
+            )
             if len(hindered) > 1:
-                yield one.began
+                yield obstacle.began
 
 
 def _may_lose(fault: Fault | None) -> bool:
@@ -124,7 +136,7 @@ def _may_lose(fault: Fault | None) -> bool:
 def _is_hasty(scenario: Scenario) -> bool:
     """Return whether the timeouts or the fanout are too low for heartbeats to arrive reliably."""
     names = "t_fail", "t_cleanup", "fanout"
-    timing = (one for one in fields(ScenarioSettings) if one.name in names)
-    if any(getattr(scenario, one.name) < one.default for one in timing):
+    timing = (field for field in fields(ScenarioSettings) if field.name in names)
+    if any(getattr(scenario, field.name) < field.default for field in timing):
         return True
     return scenario.t_cleanup < PROTOCOLS[scenario.membership].spread(scenario.peers)

@@ -25,7 +25,9 @@ from ringscope.scenario.rules import WITNESSES
 #: Properties that the store guarantees for its operations.
 STORE_PROPERTIES = ("consistency", "durability")
 #: Properties that recover in time after the faults are over.
-RECOVERING_PROPERTIES = tuple(one.name for one in PROPERTIES if issubclass(one, LivenessProperty))
+RECOVERING_PROPERTIES = tuple(
+    prop.name for prop in PROPERTIES if issubclass(prop, LivenessProperty)
+)
 #: The name of the exemption for lost state. It must stay, because it appears in `Coverage.excuses`.
 LOST_STATE = "lost-newest"
 
@@ -77,7 +79,9 @@ def _quorum_gap(run: Evidence, broken: Violation) -> int | None:
 
 def _obstacle_of(incident: Incident, run: Evidence) -> Obstacle | None:
     """Return the record of how `incident` blocked or delayed messages, or None if it did not."""
-    return next((one for one in run.disturbances.obstacles if one.incident is incident), None)
+    return next(
+        (obstacle for obstacle in run.disturbances.obstacles if obstacle.incident is incident), None
+    )
 
 
 def _hinders(incident: Incident, run: Evidence, broken: Violation) -> bool:
@@ -97,12 +101,12 @@ def _hinders(incident: Incident, run: Evidence, broken: Violation) -> bool:
         # If a peer has not joined, the slow or paused peer may be the introducer.
         return fault.peer in subjects or broken.kind == "outsider"
     others = run.group.presence.up
-    return any(obstacle.is_between(one, other) for one in subjects for other in others)
+    return any(obstacle.is_between(peer, other) for peer in subjects for other in others)
 
 
 def _active_fault(run: Evidence, broken: Violation) -> int | None:
     active = run.disturbances.faults_in_force(run.scenario.ticks, run.scenario.ticks)
-    return next((one.began for one in active if _hinders(one, run, broken)), None)
+    return next((incident.began for incident in active if _hinders(incident, run, broken)), None)
 
 
 def _no_member(run: Evidence, broken: Violation) -> int | None:
@@ -260,13 +264,17 @@ def unexcused_removals(
         Violation("accuracy", event.tick, "", peers=(int(observer), int(member)))
         for observer, member in zip(event.observers, event.members, strict=True)
     )
-    left = [one.peers for one in removals if all(e.since(run, one) is None for e in excuses)]
-    return MembersRemoved(event.tick, [pair[0] for pair in left], [pair[1] for pair in left])
+    remaining = [
+        removal.peers for removal in removals if all(e.since(run, removal) is None for e in excuses)
+    ]
+    return MembersRemoved(
+        event.tick, [pair[0] for pair in remaining], [pair[1] for pair in remaining]
+    )
 
 
 #: The exemption for a run that violates the node's assumptions. It is not in `EXCUSES`, because the
 #: properties apply it themselves by giving no verdict.
 OUTSIDE = "outside"
 #: Maps the name of each exemption to its clause in the summary of a search.
-REASONS = {name: one.reason for name, one in EXCUSES.items()}
+REASONS = {name: excuse.reason for name, excuse in EXCUSES.items()}
 REASONS[OUTSIDE] = "the scenario's own lines had left the assumptions of the node"

@@ -61,10 +61,10 @@ class CppProfile(SearchProfile):
     def explain(self, seed: int, broken: Violation) -> Remarks:
         """Explain what the student's functions did, and whether that breaks the assignment."""
         judged = judge_finding(self.scenario, seed, broken.property, broken.tick, broken.excuse)
-        told = super().explain(seed, broken)
+        notes = super().explain(seed, broken)
         # For a wrong answer, `judge_finding` names the functions itself.
-        steps = () if broken.property == "consistency" else told.steps
-        return Remarks(told.headline, steps, [*judged])
+        steps = () if broken.property == "consistency" else notes.steps
+        return Remarks(notes.headline, steps, [*judged])
 
     def repeat_advice(self) -> str:
         """Return advice on how to make C++ code deterministic."""

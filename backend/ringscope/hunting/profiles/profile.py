@@ -156,9 +156,9 @@ class SearchProfile:
 
         This is called after a search without violations, which must then not count as a pass.
         """
-        if cures := self.offered.flawed_claims:
-            name, cure = self.offered.name, " ".join(cures.values())
-            raise ScenarioError(f"nothing was found, but {name} has not passed. {cure}")
+        if fixes := self.offered.flawed_claims:
+            name, fix = self.offered.name, " ".join(fixes.values())
+            raise ScenarioError(f"nothing was found, but {name} has not passed. {fix}")
 
     def kept_settings(self, broken: Violation) -> Collection[str]:
         """Return the settings that shrinking must keep, since the peers may rely on them."""

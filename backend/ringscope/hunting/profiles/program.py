@@ -45,8 +45,8 @@ class ProgramProfile(PythonProfile):
     def fit_clients(self, actions: Iterable[Action]) -> Iterable[Action]:
         """Return `actions` without joins, and without actions on peers beyond the initial group."""
         size = self.scenario.peers
-        known = (one for one in actions if max(one.peers, default=0) <= size)
-        return (one for one in known if not isinstance(one, Join))
+        known = (action for action in actions if max(action.peers, default=0) <= size)
+        return (action for action in known if not isinstance(action, Join))
 
     def stretches(self) -> Sequence[int]:
         """Return time scales that match how long the program took to detect a crash in its trial.
@@ -82,10 +82,12 @@ class ProgramProfile(PythonProfile):
         A power cut is needed if the violation disappears when every `Fail` is replaced by a `Kill`.
         """
         needs, lines = super().needs(seed, broken), self.scenario.timeline
-        kills = tuple(Kill(one.tick, one.peer) if type(one) is Fail else one for one in lines)
+        kills = tuple(
+            Kill(action.tick, action.peer) if type(action) is Fail else action for action in lines
+        )
         may_matter = self._can_kill and kills != lines and self.offered.assumptions.power_cuts
         if may_matter and goes_well(self.scenario.with_(timeline=kills), seed, broken):
-            needs.append(Need("power_cuts", False, POWER_CUT, False))
+            needs.append(Need("power_cuts", value=False, noun=POWER_CUT, is_dropped=False))
         return needs
 
     def kept_settings(self, broken: Violation) -> Collection[str]:

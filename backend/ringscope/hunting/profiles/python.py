@@ -187,7 +187,9 @@ class PythonProfile(SearchProfile):
 
     def _advise_on_disk(self, seed: int, broken: Violation) -> Iterator[str]:
         timeline = self.scenario.timeline
-        kept = tuple(one.replace(keep=True) if type(one) is Restart else one for one in timeline)
+        kept = tuple(
+            action.replace(keep=True) if type(action) is Restart else action for action in timeline
+        )
         if kept != timeline and goes_well(self.scenario.with_(timeline=kept), seed, broken):
             yield (
                 "A peer restarts without its disk here, which the node may not be written for. "
@@ -202,30 +204,35 @@ class PythonProfile(SearchProfile):
         )
         events: list[AnyEvent] = []
         RunInputs.of(patient, seed).play([SimpleNamespace(on_event=events.append)])
-        own = [one for one in events if getattr(one, "transaction", None) == broken.transaction]
-        ends = [one for one in own if isinstance(one, OperationEnded)]
+        related = [
+            event for event in events if getattr(event, "transaction", None) == broken.transaction
+        ]
+        ends = [event for event in related if isinstance(event, OperationEnded)]
         if ends and ends[0].outcome in ("success", "failure"):
-            took = ends[0].tick - own[0].tick
+            took = ends[0].tick - related[0].tick
             yield (
                 f"The answer would have come after {took} ticks, but a client waits only "
                 f"{timeout}. If the protocol needs that long, say so in its scenario:"
             )
             yield f"OPERATION_TIMEOUT: {2 * took}"
-        elif any(isinstance(one, Fault) for one in scenario.timeline):
+        elif any(isinstance(action, Fault) for action in scenario.timeline):
             others = [name for name in self.offered.properties or () if name != "progress"]
             yield f"If it need not recover from this, write properties = {others} in its class."
 
     def _needs_size(self, seed: int, broken: Violation) -> Iterator[Need]:
         """Yield a `Need` if a fault-free run fails with one or two peers but passes with more."""
         scenario = self.scenario
-        has_faults = any(isinstance(one, Fault) for one in scenario.timeline)
+        has_faults = any(isinstance(action, Fault) for action in scenario.timeline)
         if has_faults or "peers" in self.offered.assumptions.declared:
             return
         with suppress(ScenarioError):
-            small, own = scenario.peers, scenario_of(self._code).peers
-            for size in (*range(small + 1, min(own, 6)), own) if small < min(own, 3) else ():
+            current, usual = scenario.peers, scenario_of(self._code).peers
+            for size in (
+                (*range(current + 1, min(usual, 6)), usual) if current < min(usual, 3) else ()
+            ):
                 if goes_well(scenario.with_(peers=size), seed, broken):
-                    yield Need("peers", (size, None), f"a group of fewer than {size}", False)
+                    noun = f"a group of fewer than {size}"
+                    yield Need("peers", (size, None), noun, is_dropped=False)
                     return
 
 
@@ -234,5 +241,5 @@ def goes_well(scenario: Scenario, seed: int, broken: Violation) -> bool:
 
     A property that had nothing to check passes. One whose verdict is still open does not.
     """
-    verdicts = (one for one in judge_run(scenario, seed) if one.name == broken.property)
-    return any(one.standing == "holds" or one.is_unchecked for one in verdicts)
+    verdicts = (verdict for verdict in judge_run(scenario, seed) if verdict.name == broken.property)
+    return any(verdict.standing == "holds" or verdict.is_unchecked for verdict in verdicts)
