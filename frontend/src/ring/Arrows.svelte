@@ -9,16 +9,17 @@
     appearances,
   }: { frame: RingGeometry; nodes: readonly RingNode[]; appearances: readonly PeerAppearance[] } = $props();
 
-  const STEPS = Array.from({ length: 61 }, (_, i) => i / 60);
-  const isClear = (point: Point, node: RingNode) => Math.hypot(point.x - node.x, point.y - node.y) > 1.2 * node.r + 6;
+  const CURVE_SAMPLES = Array.from({ length: 61 }, (_, i) => i / 60);
+  const isOutsideDisc = (point: Point, node: RingNode) =>
+    Math.hypot(point.x - node.x, point.y - node.y) > 1.2 * node.r + 6;
 
   const arrows = $derived(
     appearances.flatMap(({ arrows = [], tint }, i) =>
       arrows.flatMap((target) => {
         const [from, to] = [nodes[i]!, nodes[target - 1]];
         if (!to || to === from) return [];
-        const points = STEPS.map((t) => along({ from, by: bend(frame, from, to), to }, t)).filter(
-          (point) => isClear(point, from) && isClear(point, to),
+        const points = CURVE_SAMPLES.map((t) => along({ from, by: bend(frame, from, to), to }, t)).filter(
+          (point) => isOutsideDisc(point, from) && isOutsideDisc(point, to),
         );
         const [before, tip] = points.slice(-2);
         if (!before || !tip) return [];

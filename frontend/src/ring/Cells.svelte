@@ -19,11 +19,11 @@
   /** A table with fewer numbered columns is padded with empty columns. */
   const MIN_COLUMNS = 4;
   const columns = $derived.by(() => {
-    const known = table.columns.slice(-MAX_CELLS);
-    const last = known.at(-1) ?? 0;
+    const lastColumns = table.columns.slice(-MAX_CELLS);
+    const last = lastColumns.at(-1) ?? 0;
     return typeof last === "number"
-      ? [...known, ...Array.from({ length: MIN_COLUMNS - known.length }, (_, i) => last + i + 1)]
-      : known;
+      ? [...lastColumns, ...Array.from({ length: MIN_COLUMNS - lastColumns.length }, (_, i) => last + i + 1)]
+      : lastColumns;
   });
   const id = $props.id();
 </script>
@@ -45,14 +45,14 @@
       <tbody>
         {#each table.rows as row, i (i)}
           {@const appearance = appearances[i]!}
-          {@const isKept = row && ["crashed", "removed", "left"].includes(appearance.status)}
+          {@const isKeptOnDisk = row && ["crashed", "removed", "left"].includes(appearance.status)}
           <tr
             class:selected={selected === i + 1}
-            class:kept={isKept}
-            title={isKept ? "Its last row. It is down, and has its disk." : null}
+            class:kept={isKeptOnDisk}
+            title={isKeptOnDisk ? "Its last row. It is down, and has its disk." : null}
           >
             <th scope="row" class="peer">
-              <span class="visually-hidden">Peer {i + 1}{isKept ? ", down" : ""}</span>
+              <span class="visually-hidden">Peer {i + 1}{isKeptOnDisk ? ", down" : ""}</span>
               <svg viewBox="-13 -13 26 26" font-size="13" aria-hidden="true">
                 <PeerGlyph
                   appearance={{ ...appearance, arc: null, suspicion: 0, isFaded: false }}

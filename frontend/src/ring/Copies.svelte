@@ -24,8 +24,8 @@
   } = $props();
 
   const em = $derived(frame.em);
-  const letters = $derived(frame.hasLabels ? 14 : 9);
-  const sized = (text: string, margin = 0.45) => ({
+  const maxLetters = $derived(frame.hasLabels ? 14 : 9);
+  const measureTag = (text: string, margin = 0.45) => ({
     text,
     width: (textWidth(text, true) + 2 * margin) * em,
     height: (1.1 + margin) * em,
@@ -33,8 +33,8 @@
   function textOf({ state, value }: Copy): string {
     if (state === "missing") return "no copy";
     return state === "stale"
-      ? `old${value === null ? "" : `: ${clip(value, letters - 2)}`}`
-      : clip(value ?? "", letters);
+      ? `old${value === null ? "" : `: ${clip(value, maxLetters - 2)}`}`
+      : clip(value ?? "", maxLetters);
   }
 
   /** One arrow per replica that is being repaired. Each line starts at that replica, where the arrow head is. */
@@ -56,12 +56,21 @@
         angle: shown,
         kind: copy.state,
         peer: copy.peer,
-        ...sized(textOf(copy)),
+        ...measureTag(textOf(copy)),
       };
     });
     // The tag with the key's name is optional, because the caption in the middle of the ring also shows the name.
     const name = place
-      ? [{ ...place, r: 0.7 * em, kind: "name", peer: 0, isOptional: true, ...sized(clip(followed.key, letters), 0.1) }]
+      ? [
+          {
+            ...place,
+            r: 0.7 * em,
+            kind: "name",
+            peer: 0,
+            isOptional: true,
+            ...measureTag(clip(followed.key, maxLetters), 0.1),
+          },
+        ]
       : [];
     const carried = repairs.map(({ target, line }) => {
       const at = line.at(0.5);
@@ -72,16 +81,16 @@
         angle: inwards,
         kind: "carried",
         peer: target,
-        ...sized(clip(followed.value ?? "", letters)),
+        ...measureTag(clip(followed.value ?? "", maxLetters)),
       };
     });
-    const own = [
+    const keyAndRepairBoxes = [
       ...(place ? [boxAround(place, 0.6 * em)] : []),
       ...repairs.flatMap(({ line }) => boxesAlong(line, frame)),
     ];
     return placeTags(
       [...values, ...carried, ...name],
-      [...obstacles, ...own],
+      [...obstacles, ...keyAndRepairBoxes],
       frame,
       nodes.filter(({ isDisc }) => isDisc),
     );

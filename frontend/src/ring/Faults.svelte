@@ -31,7 +31,7 @@
   const em = $derived(frame.em);
   const size = $derived(em / 13);
   const widthOf = (text: string, icon = 2) => (icon + text.length * 0.57 + (text ? 0.7 : 0)) * em;
-  const numberOf = (fault: FaultView) => faults.indexOf(fault);
+  const indexOfFault = (fault: FaultView) => faults.indexOf(fault);
 
   const peerMarks = ({ sources, targets }: Badge) =>
     [...sources, ...targets].flatMap((peer, i) => {
@@ -55,7 +55,7 @@
   {#each drawing.chords as { key, fault, path, icon: sign, hasIcon, arrow } (key)}
     <g
       class="fault {fault.does}"
-      data-fault-number={numberOf(fault)}
+      data-fault-number={indexOfFault(fault)}
       data-does={fault.does}
       data-chord="{key.slice(key.indexOf(' ') + 1)}{arrow ? ' one-way' : ''}"
       style:--color={iconColor(fault.does)}
@@ -83,7 +83,7 @@
     {@const { fault, text } = badge}
     <g
       class="fault"
-      data-fault-number={numberOf(fault)}
+      data-fault-number={indexOfFault(fault)}
       data-does={fault.does}
       style:--color={iconColor(fault.does)}
       transform="translate({frame.width - widthOf(text) / 2 - 0.5 * em} {frame.height - (1.2 + 1.85 * i) * em})"

@@ -30,15 +30,15 @@
   } = $props();
 
   /** If snapshots arrive within this many milliseconds of each other, gossip is drawn as lines without moving dots. */
-  const MIN_ANIMATED = 140;
+  const MIN_ANIMATED_INTERVAL_MS = 140;
   let canvas: HTMLCanvasElement | undefined = $state();
   let earlier: Flight[] = [];
   let seenTick = -1;
   let seenAt = 0;
   let interval = 500;
-  let drawing = 0;
+  let animationFrame = 0;
 
-  const inkOf: FlightColors = $derived.by(() => {
+  const colors: FlightColors = $derived.by(() => {
     void colours.dark;
     return flightColors((name) => colours.token(name));
   });
@@ -50,29 +50,31 @@
   });
 
   $effect(() => {
-    const [shown, of, where, around] = [messages, tick, nodes, frame];
-    untrack(() => show(shown, of, where, around));
-    return () => cancelAnimationFrame(drawing);
+    const [shown, sentTick, ringNodes, geometry] = [messages, tick, nodes, frame];
+    untrack(() => show(shown, sentTick, ringNodes, geometry));
+    return () => cancelAnimationFrame(animationFrame);
   });
 
   $effect(() => {
-    void [inkOf, hasGossip];
+    void [colors, hasGossip];
     untrack(() => draw(performance.now()));
   });
 
-  function show(shown: MessageView, of: number, where: readonly RingNode[], around: RingGeometry) {
+  function show(shown: MessageView, sentTick: number, ringNodes: readonly RingNode[], geometry: RingGeometry) {
     const now = performance.now();
-    if (of !== seenTick) {
+    if (sentTick !== seenTick) {
       // This is a moving average of the milliseconds between snapshots.
       interval = interval * 0.6 + Math.min(800, now - seenAt) * 0.4;
-      seenTick = of;
+      seenTick = sentTick;
       seenAt = now;
       // The store's messages are rare, so their animation continues even if the next snapshot has arrived.
-      earlier = flights.filter((f) => f.role !== "gossip" && now < f.start + f.duration).slice(-200);
+      earlier = flights
+        .filter((flight) => flight.role !== "gossip" && now < flight.start + flight.duration)
+        .slice(-200);
     }
-    const lasts = Math.max(320, Math.min(700, interval * 0.95));
-    flights = createFlights(shown, where, around, seenAt, lasts, node);
-    cancelAnimationFrame(drawing);
+    const duration = Math.max(320, Math.min(700, interval * 0.95));
+    flights = createFlights(shown, ringNodes, geometry, seenAt, duration, node);
+    cancelAnimationFrame(animationFrame);
     draw(now);
   }
 
@@ -84,13 +86,13 @@
     const unit = frame.em / 13;
     context.setTransform(ratio, 0, 0, ratio, 0, 0);
     context.clearRect(0, 0, frame.width, frame.height);
-    earlier = earlier.filter((f) => now < f.start + f.duration);
-    const gossip = hasGossip ? flights.filter((f) => f.role === "gossip") : [];
-    const store = flights.filter((f) => f.role !== "gossip");
-    paint(context, gossip, now, inkOf, interval > MIN_ANIMATED && !still, unit);
-    paint(context, still ? store : [...earlier, ...store], now, inkOf, !still, unit);
-    const moving = !still && [...earlier, ...flights].some((f) => now < f.start + f.duration);
-    if (moving) drawing = requestAnimationFrame(draw);
+    earlier = earlier.filter((flight) => now < flight.start + flight.duration);
+    const gossip = hasGossip ? flights.filter((flight) => flight.role === "gossip") : [];
+    const store = flights.filter((flight) => flight.role !== "gossip");
+    paint(context, gossip, now, colors, interval > MIN_ANIMATED_INTERVAL_MS && !still, unit);
+    paint(context, still ? store : [...earlier, ...store], now, colors, !still, unit);
+    const moving = !still && [...earlier, ...flights].some((flight) => now < flight.start + flight.duration);
+    if (moving) animationFrame = requestAnimationFrame(draw);
   }
 
   const thinned = $derived(messages.every * Math.ceil(messages.kinds.length / MAX_FLIGHTS));

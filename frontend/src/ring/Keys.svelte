@@ -59,16 +59,16 @@
    */
   const dots = $derived.by(() => {
     if (!places?.length) return [];
-    const some =
+    const positions =
       owner === null && followed?.position != null
         ? positionsAfter(followed.position * TURN, followed.replicas, clockwise)
         : clockwise.filter(({ peer }) => peer === owner);
-    return some.map(({ angle }) => polar(frame, shifted(angle), frame.rim));
+    return positions.map(({ angle }) => polar(frame, shifted(angle), frame.rim));
   });
 
   const lacks = (key: KeyView) => copies && lacksCopy(key);
-  const strokes = (some: readonly KeyView[], inwards: number) =>
-    some
+  const strokes = (drawnKeys: readonly KeyView[], inwards: number) =>
+    drawnKeys
       .map((key) => spoke(frame, shifted(key.position * TURN), frame.rim + width / 2, frame.rim - width / 2 - inwards))
       .join("");
   const complete = $derived(

@@ -12,12 +12,12 @@
   /** Only every n-th arrow gets a label, because on a long path the labels would hide the arrows. */
   const every = $derived(Math.ceil(links.length / MAX_HIGHLIGHTED));
   /** Possible positions of a label, as fractions of the arrow's length, in order of preference. */
-  const SHARES = [0.45, 0.3, 0.6, 0.75, 0.15];
+  const LABEL_POSITIONS = [0.45, 0.3, 0.6, 0.75, 0.15];
   const plates = $derived.by(() => {
     const placed: (Box & Link)[] = [];
     for (const link of links.filter(({ text }, i) => text && (i + 1) % every === 0)) {
       const size = { width: Math.max(1.4, textWidth(link.text, true) + 0.6) * em, height: 1.4 * em };
-      const boxes = SHARES.map((share) => ({ ...link, ...size, ...link.line.at(share) }));
+      const boxes = LABEL_POSITIONS.map((share) => ({ ...link, ...size, ...link.line.at(share) }));
       const free = boxes.find((box) => !placed.some((other) => sharedArea(box, other)));
       if (free || kind === "path") placed.push(free ?? boxes[0]!);
     }

@@ -7,7 +7,7 @@
   import { fitText } from "./textWidth";
 
   let {
-    caption: whole,
+    caption: fullCaption,
     operation,
     lines,
     frame,
@@ -22,21 +22,25 @@
   /** The free width between the discs, in pixels. If it is very small, the caption omits its subject and details. */
   const inside = $derived(2 * (frame.radius - frame.disc));
   const isTight = $derived(inside < 9.5 * em);
-  const room = $derived(isTight ? Math.max(6.5 * em, inside) : Math.max(10.5 * em, 1.7 * frame.rim));
+  const maxWidth = $derived(isTight ? Math.max(6.5 * em, inside) : Math.max(10.5 * em, 1.7 * frame.rim));
   /** A detail that is too long is broken at its commas, so that no number is cut off. */
   const details = $derived(
-    whole.details.flatMap((one) => (fitText(one, room, em).text === one ? one : one.split(/(?<=,) /))),
+    fullCaption.details.flatMap((detail) =>
+      fitText(detail, maxWidth, em).text === detail ? detail : detail.split(/(?<=,) /),
+    ),
   );
-  const caption = $derived(isTight ? { ...whole, subject: "", details: [] } : { ...whole, details });
-  const large = $derived(Math.max(1.25 * em, Math.min(2 * em, frame.radius / 7)));
+  const caption = $derived(isTight ? { ...fullCaption, subject: "", details: [] } : { ...fullCaption, details });
+  const mainFontSize = $derived(Math.max(1.25 * em, Math.min(2 * em, frame.radius / 7)));
   /** The height of the row of circles that shows the quorum, in pixels. It is 0 if that row is not drawn. */
   const seatRow = $derived(caption.seats.length && frame.radius > 6.75 * em ? 2.2 * em : 0);
-  const top = $derived(-((isTight ? 2.6 : 1.3) * em + 1.3 * large + seatRow + 1.25 * em * caption.details.length) / 2);
-  const belowMain = $derived(top + 1.3 * em + 1.3 * large);
+  const top = $derived(
+    -((isTight ? 2.6 : 1.3) * em + 1.3 * mainFontSize + seatRow + 1.25 * em * caption.details.length) / 2,
+  );
+  const belowMain = $derived(top + 1.3 * em + 1.3 * mainFontSize);
 </script>
 
-{#snippet row(words: string, y: number, kind: string, most = em)}
-  {@const { text, size } = fitText(words, room, most, kind !== "detail")}
+{#snippet row(words: string, y: number, kind: string, maxFontSize = em)}
+  {@const { text, size } = fitText(words, maxWidth, maxFontSize, kind !== "detail")}
   <text class={kind} {y} dy="0.35em" font-size={size}>{text}</text>
 {/snippet}
 
@@ -47,7 +51,7 @@
   {/each}
   <g transform="translate({frame.cx} {frame.cy})">
     {@render row(caption.subject, top + 0.65 * em, "subject", 1.1 * em)}
-    {@render row(caption.main, belowMain - 0.65 * large, "main", large)}
+    {@render row(caption.main, belowMain - 0.65 * mainFontSize, "main", mainFontSize)}
     {#each seatRow ? caption.seats : [] as peer, i (i)}
       <g
         data-legend="seats"

@@ -6,7 +6,7 @@
   let { appearance, r, number = "" }: { appearance: PeerAppearance; r: number; number?: string | number } = $props();
 
   const halo = $derived(r * 1.2 + 1);
-  const around = $derived(TURN * halo);
+  const circumference = $derived(TURN * halo);
   const arm = $derived(r * 0.7);
   const slow = $derived((appearance.pace ?? 1) !== 1);
 </script>
@@ -17,7 +17,7 @@
     class="doubt"
     r={halo}
     transform="rotate(-90)"
-    stroke-dasharray="{Math.min(1, appearance.suspicion) * around} {around}"
+    stroke-dasharray="{Math.min(1, appearance.suspicion) * circumference} {circumference}"
   />
 {/if}
 {#if appearance.arc}

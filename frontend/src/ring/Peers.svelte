@@ -43,13 +43,13 @@
   /** The peer that the Tab key focuses. All peers share one tab stop. */
   let focused = $state(1);
 
-  const own = $derived(nodes.filter(({ peer }) => !isRemote(peer)));
-  const tabStop = $derived((own.find(({ peer }) => peer === focused) ?? own[0])?.peer);
-  const buttons = $derived(own.filter(({ isDisc, peer }) => isDisc || peer === tabStop));
+  const localNodes = $derived(nodes.filter(({ peer }) => !isRemote(peer)));
+  const tabStop = $derived((localNodes.find(({ peer }) => peer === focused) ?? localNodes[0])?.peer);
+  const buttons = $derived(localNodes.filter(({ isDisc, peer }) => isDisc || peer === tabStop));
   const remote = $derived(nodes.filter(({ isDisc, peer }) => isDisc && isRemote(peer)));
   const em = $derived(frame.em);
 
-  const thick = $derived(Math.max(1.5, Math.min(4, (3 * frame.radius) / nodes.length)));
+  const strokeWidth = $derived(Math.max(1.5, Math.min(4, (3 * frame.radius) / nodes.length)));
   /** One SVG path per status, for the peers that are drawn as strokes instead of discs. */
   const strokes = $derived.by(() => {
     const paths = new Map<Status, string>();
@@ -68,14 +68,14 @@
     if (!step && event.key !== "Enter" && event.key !== " ") return;
     event.preventDefault();
     if (!step) return onselect(peer);
-    const order = own.toSorted((a, b) => a.angle - b.angle);
+    const order = localNodes.toSorted((a, b) => a.angle - b.angle);
     const at = order.findIndex((node) => node.peer === peer);
     focused = order[(at + step + order.length) % order.length]!.peer;
     await tick();
     group?.querySelector<SVGGElement>(`[data-peer="${focused}"]`)?.focus();
   }
 
-  function nameOf(peer: number): string {
+  function ariaLabelOf(peer: number): string {
     const { status, note, attributes = [] } = appearances[peer - 1]!;
     const words = note && note !== status ? `${status}, ${note}` : status;
     const copies = frame.rim < frame.radius ? [`${peers[peer - 1]!.copies} copies`] : [];
@@ -84,7 +84,7 @@
   }
 </script>
 
-{#each strokes as [status, path] (status)}<path class="stroke {status}" stroke-width={thick} d={path} />{/each}
+{#each strokes as [status, path] (status)}<path class="stroke {status}" stroke-width={strokeWidth} d={path} />{/each}
 {#each remote as { peer, x, y, r } (peer)}
   <g aria-hidden="true" data-remote={peer} transform="translate({x} {y})">
     <PeerGlyph appearance={appearances[peer - 1]!} r={0.85 * r} number={frame.hasNumbers ? peer : ""} />
@@ -106,7 +106,7 @@
       data-peer={peer}
       data-status={look.status}
       data-pace={look.pace}
-      aria-label={nameOf(peer)}
+      aria-label={ariaLabelOf(peer)}
       aria-pressed={selected === peer}
       transform="translate({node.x} {node.y})"
       onkeydown={(event) => onKey(event, peer)}

@@ -83,8 +83,12 @@
     const states = isLocal ? sideAppearances(shown, [...side.peers], info) : peerAppearances(shown, observer, info);
     if (!isActual) return states;
     const all = withLooks(withAttributes(states, shown, moment.tracks, moment.ringAttributes), shown);
-    if (detection) return all.map((one, i) => ({ ...one, note: one.note || (detection.notes.get(i + 1) ?? "") }));
-    return side ? all.map((one, i) => (side.peers.has(i + 1) ? one : states[i]!)) : all;
+    if (detection)
+      return all.map((appearance, i) => ({
+        ...appearance,
+        note: appearance.note || (detection.notes.get(i + 1) ?? ""),
+      }));
+    return side ? all.map((appearance, i) => (side.peers.has(i + 1) ? appearance : states[i]!)) : all;
   }
 
   /**
@@ -96,14 +100,14 @@
   function operationOn(side: Side | null): OperationView | null {
     if (!isActual) return null;
     if (!side || (operation && side.peers.has(operation.coordinator))) return operation;
-    const isServed = (one: OperationView) =>
-      one.key === key && one.started >= split!.fault.since && side.peers.has(one.coordinator);
+    const isServed = (candidate: OperationView) =>
+      candidate.key === key && candidate.started >= split!.fault.since && side.peers.has(candidate.coordinator);
     return (operation && operations.findLast(isServed)) ?? null;
   }
 
-  function captionOf(served: OperationView | null, here: FollowedKey | null): Caption | null {
+  function captionOf(served: OperationView | null, keyHere: FollowedKey | null): Caption | null {
     if (served) return operationCaption(served, moment, followed, lastTickOf(shown.tick));
-    return here ? keyCaption(here) : detection && detectionCaption(detection);
+    return keyHere ? keyCaption(keyHere) : detection && detectionCaption(detection);
   }
 
   function describe({ peers, listed }: Side): string {
@@ -116,7 +120,7 @@
 <div class="picture" data-sides={split?.sides.length} bind:clientWidth={width} bind:clientHeight={height}>
   {#each sides as side, i (i)}
     {@const [column, row] = [i % columns, Math.floor(i / columns)]}
-    {@const here = followed && side ? keyOnSide(followed, side, shown, info.replicas) : followed}
+    {@const keyHere = followed && side ? keyOnSide(followed, side, shown, info.replicas) : followed}
     {@const served = operationOn(side)}
     <div
       class="side"
@@ -138,10 +142,10 @@
         copies={isActual && !side && !shown.unknown.includes("keys")}
         faults={split ? faults.filter((fault) => fault !== split.fault) : faults}
         messages={isActual ? shown.messages : null}
-        followed={here && served ? keyOfOperation(here, served) : here}
+        followed={keyHere && served ? keyOfOperation(keyHere, served) : keyHere}
         operation={served}
         path={served?.path}
-        caption={captionOf(served, here)}
+        caption={captionOf(served, keyHere)}
         tears={regrouped?.tears ?? []}
         {side}
         isLocalView={!isActual}

@@ -143,7 +143,7 @@
     plain?: boolean;
     followed?: FollowedKey | null;
     /** Called with the peer or key that the user selects, or with null after a click on the background. */
-    onselect?: (what: Selection | null) => void;
+    onselect?: (selection: Selection | null) => void;
     /** Returns the tooltip for the element under the mouse, or null to use the default tooltip, if there is one. */
     tooltip?: (target: RingTarget) => { title: string; text: string } | null;
     /** Content to render on top of the ring, in the same pixel coordinates as the drawing. */
@@ -174,8 +174,10 @@
   );
   const drawn = $derived(
     involved.size && peers.length <= LARGE
-      ? appearances.map((one, i) =>
-          one.status !== "alive" || one.tint || involved.has(i + 1) || peer === i + 1 ? one : { ...one, isFaded: true },
+      ? appearances.map((appearance, i) =>
+          appearance.status !== "alive" || appearance.tint || involved.has(i + 1) || peer === i + 1
+            ? appearance
+            : { ...appearance, isFaded: true },
         )
       : appearances,
   );
@@ -197,8 +199,8 @@
     // Shorten the note of a crashed peer to make space for its value. Its arc still shows how many peers suspect it.
     for (const { peer, state } of followed?.copies ?? [])
       if (state === "gone" && notes.has(peer)) notes.set(peer, "crashed");
-    for (const one of large && involved.size <= MAX_HIGHLIGHTED ? involved : [])
-      if (!notes.has(one)) notes.set(one, "");
+    for (const involvedPeer of large && involved.size <= MAX_HIGHLIGHTED ? involved : [])
+      if (!notes.has(involvedPeer)) notes.set(involvedPeer, "");
     if (peer !== null && !notes.has(peer)) notes.set(peer, appearances[peer - 1]?.note ?? "");
     return notes;
   });
@@ -212,22 +214,25 @@
       attributes.length ? [[i + 1, attributes] as const] : [],
     );
     if (peers.length <= MAX_HIGHLIGHTED) return new Map(all);
-    const unusual = all.filter(([one]) => appearances[one - 1]!.tint?.isUsual === false);
-    return new Map([...(unusual.length > MAX_HIGHLIGHTED ? [] : unusual), ...all.filter(([one]) => one === peer)]);
+    const unusual = all.filter(([peerNumber]) => appearances[peerNumber - 1]!.tint?.isUsual === false);
+    return new Map([
+      ...(unusual.length > MAX_HIGHLIGHTED ? [] : unusual),
+      ...all.filter(([peerNumber]) => peerNumber === peer),
+    ]);
   });
   /**
    * The length of the longest label so far, in characters. Labels from a node's `_look_` change often, so we reserve
    * this much space to keep the ring from growing and shrinking.
    */
-  let longest = 9;
+  let reservedCharacters = 9;
   /** Space for a label with more characters is reserved only while that label is shown. */
-  const USUAL_LABEL = 11;
+  const MAX_RESERVED_CHARACTERS = 11;
   const hasLooks = $derived(appearances.some(({ hasLook }) => hasLook));
   const characters = $derived.by(() => {
     const now = Math.max(0, ...[...attributes.values()].flat().map(({ length }) => length));
     if (!hasLooks) return now;
-    longest = Math.max(longest, Math.min(now, USUAL_LABEL));
-    return Math.max(longest, now);
+    reservedCharacters = Math.max(reservedCharacters, Math.min(now, MAX_RESERVED_CHARACTERS));
+    return Math.max(reservedCharacters, now);
   });
 
   /** The small round marks next to each peer, such as its rank among the replicas, its reply or a fault. */
@@ -304,7 +309,9 @@
    */
   const way = $derived.by(() => {
     if (!place || !followed!.replicas.length || places?.length !== 0) return "";
-    const reach = Math.max(...followed!.replicas.map((one) => (nodes[one - 1]!.shown - place.angle + TURN) % TURN));
+    const reach = Math.max(
+      ...followed!.replicas.map((replica) => (nodes[replica - 1]!.shown - place.angle + TURN) % TURN),
+    );
     return arc(frame, place.angle, place.angle + reach, frame.radius);
   });
   const lines = $derived(operation && middle && !path.length ? replyLines(operation, nodes, frame) : []);
@@ -314,13 +321,13 @@
     const signs = discs.flatMap((node) =>
       (marks.get(node.peer) ?? []).map((_, i) => boxAround(markPlace(node, i, frame), 0.7 * frame.em)),
     );
-    const words = { x: frame.cx, y: frame.cy, width: 10 * frame.em, height: 7 * frame.em };
+    const captionBox = { x: frame.cx, y: frame.cy, width: 10 * frame.em, height: 7 * frame.em };
     const arrows = [...lines, ...hops].flatMap(({ line }) => boxesAlong(line, frame));
     // A peer with any status other than "alive" may have an arc around its disc, which needs more space.
     const rims = discs.map((node) =>
       boxAround(node, node.r + (appearances[node.peer - 1]!.status === "alive" ? 1 : 0.4 * frame.em)),
     );
-    return [...rims, ...signs, ...labels.map(boxOfLabel), ...arrows, words];
+    return [...rims, ...signs, ...labels.map(boxOfLabel), ...arrows, captionBox];
   });
 
   /** Return the element under the mouse, or else a nearby peer, key or message. This also updates `pointer`. */
@@ -411,7 +418,7 @@
     if ("fault" in target) return { title: target.fault.says, text: target.fault.line };
     const name =
       "legend" in target ? target.legend : "peer" in target && isStill && entryNameOf(drawn[target.peer - 1]!);
-    const entry = entries.find((one) => one.name === name);
+    const entry = entries.find((candidate) => candidate.name === name);
     return entry ? { title: entry.label, text: entry.help } : null;
   }
 

@@ -31,21 +31,21 @@ export function operationCaption(
   now: number,
 ): Caption {
   const { transaction, outcome, quorum, replicas, value, ended } = operation;
-  const cast = votes(operation);
-  const yes = replicas.filter((_, i) => cast[i] === "yes");
+  const replicaVotes = votes(operation);
+  const yesVoters = replicas.filter((_, i) => replicaVotes[i] === "yes");
   // Replies in a write's query round do not count as votes. Empty circles would suggest that nobody had replied.
-  const isUncounted = outcome === "timeout" && meaningOf(operation).writes && !yes.length;
+  const isUncounted = outcome === "timeout" && meaningOf(operation).writes && !yesVoters.length;
   const seats =
     outcome === "failure" || isUncounted
       ? []
-      : Array.from({ length: quorum && Math.max(quorum, yes.length) }, (_, i) => yes[i] ?? null);
+      : Array.from({ length: quorum && Math.max(quorum, yesVoters.length) }, (_, i) => yesVoters[i] ?? null);
   const isAnotherTick = ended !== null && (ended > now || now - ended > AFTERGLOW);
   const when = isAnotherTick ? [`${ended > now ? "later, " : ""}at tick ${ended}`] : [];
   const path = operation.path?.length ? [describePath(operation.path)] : [];
   const common = { subject: requestOf(operation), seats };
   if (!outcome) {
-    const arriving = yes.length >= quorum ? ["until their answers arrive"] : [];
-    const details = quorum ? [quorumSoFar(operation, yes.length), ...arriving] : path;
+    const arriving = yesVoters.length >= quorum ? ["until their answers arrive"] : [];
+    const details = quorum ? [quorumSoFar(operation, yesVoters.length), ...arriving] : path;
     return { ...common, main: "waiting", details, tone: "plain" };
   }
   const { stores, deletes } = meaningOf(operation);
@@ -62,7 +62,7 @@ export function operationCaption(
   if (outcome === "failure" && operation.request)
     return { ...common, main: result ?? label, details: where, tone: "plain" };
   const isExpected = judged.expected.has(transaction);
-  const isSilent = outcome === "timeout" && !quorum && cast.every((vote) => vote === "waiting");
+  const isSilent = outcome === "timeout" && !quorum && replicaVotes.every((vote) => vote === "waiting");
   const reason = isSilent ? `within ${plural(ended! - operation.started, "tick")}` : failureReason(operation);
   const details = [reason, ...(isExpected ? ["as the test expects"] : []), ...when];
   // An operation without an answer has given the client nothing wrong, so it is only "doubtful". The exception is a
@@ -93,7 +93,7 @@ export function detectionCaption({ crashed, observers, suspecting, removed, isRe
  *
  * The repair itself is visible for only a tick or two, so the caption keeps showing its result.
  */
-function repairedWords({ copies, writtenTo }: FollowedKey): string[] {
+function describeRepair({ copies, writtenTo }: FollowedKey): string[] {
   const holders = copies.filter(({ state }) => state === "newest").map(({ peer }) => peer);
   const added = holders.filter((peer) => !writtenTo.includes(peer));
   const replaced = writtenTo.filter((peer) => !holders.includes(peer));
@@ -126,5 +126,5 @@ export function keyCaption(followed: FollowedKey): Caption {
   if (shown !== value) return caption("doubtful", shown ?? "deleted", `the newest is ${value}`);
   const isShort = held.length < replicas.length;
   const count = isShort ? `only ${held.length} of ${replicas.length} copies` : plural(held.length, "copy", "copies");
-  return caption(isShort ? "doubtful" : "plain", value!, count, ...repairedWords(followed));
+  return caption(isShort ? "doubtful" : "plain", value!, count, ...describeRepair(followed));
 }

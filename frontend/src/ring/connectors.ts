@@ -25,8 +25,8 @@ export function connectorPath(
   clear: number,
   isRound = false,
 ): Connector {
-  const [one, other] = [fromMiddle(frame, a).angle, fromMiddle(frame, b).angle];
-  const shorter = ((other - one + 1.5 * TURN) % TURN) - TURN / 2;
+  const [angleA, angleB] = [fromMiddle(frame, a).angle, fromMiddle(frame, b).angle];
+  const shorter = ((angleB - angleA + 1.5 * TURN) % TURN) - TURN / 2;
   // A hop of slightly more than half a turn is drawn the long way round, so that it stays away from the next hops.
   const turn = isRound && clear > 0 && shorter > 0.38 * TURN ? shorter - TURN : shorter;
   const straight = frame.radius * Math.cos(turn / 2);
@@ -34,7 +34,7 @@ export function connectorPath(
   const deep = Math.max(clear, Math.min(straight * 0.9, frame.radius - 2.3 * a.r));
   const top = polar(
     frame,
-    one + turn / 2,
+    angleA + turn / 2,
     Math.min(deep, frame.radius - (isRound ? a.r + Math.min(2.6 * frame.em, 0.24 * frame.radius) : 1.3 * a.r)),
   );
   const by = { x: 2 * top.x - (a.x + b.x) / 2, y: 2 * top.y - (a.y + b.y) / 2 };
@@ -69,12 +69,16 @@ export interface ReplyLine {
 
 /** Return a line between each replica and the receiver of its reply, which by default is the coordinator. */
 export function replyLines(operation: OperationView, nodes: readonly RingNode[], frame: RingGeometry): ReplyLine[] {
-  const cast = votes(operation);
+  const replicaVotes = votes(operation);
   return operation.replicas.flatMap((peer, i) => {
     const target = operation.replies?.find(({ source }) => source === peer)?.target ?? operation.coordinator;
     const [from, to] = [nodes[target - 1], nodes[peer - 1]];
     if (!from || !to || to === from || to.isAbsent) return [];
-    return { peer, vote: cast[i]!, line: connectorPath(frame, from, to, (0.6 + 0.06 * (i % 3)) * frame.radius) };
+    return {
+      peer,
+      vote: replicaVotes[i]!,
+      line: connectorPath(frame, from, to, (0.6 + 0.06 * (i % 3)) * frame.radius),
+    };
   });
 }
 
@@ -103,10 +107,10 @@ export function links(
     const [from, to, known] = [nodes[source - 1], nodes[target - 1], found.get(`${source} ${target}`)];
     if (!from || !to || from === to || from.isAbsent || to.isAbsent) continue;
     // An arrow in the opposite direction bends further inwards, so that the two do not overlap.
-    const free = clear - (found.has(`${target} ${source}`) ? 0.12 : 0);
-    const line = known?.line ?? connectorPath(frame, to, from, free * frame.radius, true);
-    const all = known && known.text !== text ? `${known.text.split(",")[0]}, ${text}` : text;
-    found.set(`${source} ${target}`, { source, target, text: all, line });
+    const clearance = clear - (found.has(`${target} ${source}`) ? 0.12 : 0);
+    const line = known?.line ?? connectorPath(frame, to, from, clearance * frame.radius, true);
+    const mergedText = known && known.text !== text ? `${known.text.split(",")[0]}, ${text}` : text;
+    found.set(`${source} ${target}`, { source, target, text: mergedText, line });
   }
   return [...found.values()];
 }

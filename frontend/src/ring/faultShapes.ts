@@ -60,7 +60,7 @@ export function layoutFaults(
   const chords: Chord[] = [];
   const badges: Badge[] = [];
   const isDrawn = ({ from, to }: PeerPair) => !nodes[from - 1]!.isAbsent && !nodes[to - 1]!.isAbsent;
-  const stars = new Map<number, number>();
+  const rayCounts = new Map<number, number>();
   faults.forEach((fault, index) => {
     const links = ON_LINKS.includes(fault.does) ? fault.links : [];
     const everywhere = links.some(({ sources, targets }) => !sources.length && !targets.length);
@@ -71,9 +71,9 @@ export function layoutFaults(
     const star = starOf(links, nodes.length);
     if (star && nodes[star.peer - 1]) {
       if (nodes[star.peer - 1]!.isAbsent) return;
-      const before = stars.get(star.peer) ?? 0;
-      stars.set(star.peer, before + 1);
-      chords.push(rayOf(star, before, fault, index, nodes, frame));
+      const earlierRays = rayCounts.get(star.peer) ?? 0;
+      rayCounts.set(star.peer, earlierRays + 1);
+      chords.push(rayOf(star, earlierRays, fault, index, nodes, frame));
       return;
     }
     const { pairs, count } = pairsOf(links, nodes.length);
@@ -118,18 +118,18 @@ interface Star {
 
 /** If `links` connect one peer with all other peers, return that peer and the directions. Otherwise return null. */
 function starOf(links: readonly LinkGroup[], size: number): Star | null {
-  const alone = (side: readonly number[]) => (side.length === 1 ? side[0]! : null);
-  const rest = (side: readonly number[]) => side.length === 0 || side.length >= size - 1;
-  const ways = links.map(({ sources, targets }) =>
-    rest(targets)
-      ? { peer: alone(sources), sends: true }
-      : rest(sources)
-        ? { peer: alone(targets), sends: false }
+  const onlyPeer = (side: readonly number[]) => (side.length === 1 ? side[0]! : null);
+  const isAllOthers = (side: readonly number[]) => side.length === 0 || side.length >= size - 1;
+  const directions = links.map(({ sources, targets }) =>
+    isAllOthers(targets)
+      ? { peer: onlyPeer(sources), sends: true }
+      : isAllOthers(sources)
+        ? { peer: onlyPeer(targets), sends: false }
         : null,
   );
-  const peer = ways[0]?.peer ?? null;
-  if (peer === null || size < 3 || ways.some((way) => way?.peer !== peer)) return null;
-  return { peer, sends: ways.some((way) => way!.sends), receives: ways.some((way) => !way!.sends) };
+  const peer = directions[0]?.peer ?? null;
+  if (peer === null || size < 3 || directions.some((direction) => direction?.peer !== peer)) return null;
+  return { peer, sends: directions.some((entry) => entry!.sends), receives: directions.some((entry) => !entry!.sends) };
 }
 
 /**
@@ -140,23 +140,23 @@ function starOf(links: readonly LinkGroup[], size: number): Star | null {
  */
 function rayOf(
   { peer, sends, receives }: Star,
-  before: number,
+  earlierRays: number,
   fault: FaultView,
   index: number,
   nodes: readonly RingNode[],
   frame: RingGeometry,
 ): Chord {
   const node = nodes[peer - 1]!;
-  const end = polar(frame, node.shown + before * 0.5, 0.42 * frame.radius);
+  const end = polar(frame, node.shown + earlierRays * 0.5, 0.42 * frame.radius);
   const [from, to] = sends ? [node, end] : [end, node];
-  const way = { from, by: { x: (from.x + to.x) / 2, y: (from.y + to.y) / 2 }, to };
+  const line = { from, by: { x: (from.x + to.x) / 2, y: (from.y + to.y) / 2 }, to };
   return {
     key: `${index} ${peer}`,
     fault,
     path: `M${from.x.toFixed(1)} ${from.y.toFixed(1)}L${to.x.toFixed(1)} ${to.y.toFixed(1)}`,
-    icon: { ...end, degrees: directedPoint(way, 0.5).degrees },
+    icon: { ...end, degrees: directedPoint(line, 0.5).degrees },
     hasIcon: true,
-    arrow: sends && receives ? null : directedPoint(way, sends ? 0.62 : 0.45),
+    arrow: sends && receives ? null : directedPoint(line, sends ? 0.62 : 0.45),
   };
 }
 
@@ -176,11 +176,11 @@ interface PeerPair {
 export function pairsOf(links: readonly LinkGroup[], size: number): { pairs: readonly PeerPair[]; count: number } {
   if (size > MAX_COUNTED_PEERS) return { pairs: [], count: Infinity };
   const allPeers = Array.from({ length: size }, (_, i) => i + 1);
-  const some = (peers: readonly number[]) => (peers.length ? peers : allPeers);
+  const peersOrAll = (peers: readonly number[]) => (peers.length ? peers : allPeers);
   const side = size + 1;
   const affected = new Uint8Array(side * side);
   for (const { sources, targets } of links)
-    for (const from of some(sources)) for (const to of some(targets)) affected[from * side + to] = 1;
+    for (const from of peersOrAll(sources)) for (const to of peersOrAll(targets)) affected[from * side + to] = 1;
   const pairs: PeerPair[] = [];
   let count = 0;
   for (let from = 1; from < side; from++)
@@ -202,21 +202,21 @@ function chordOf(
   frame: RingGeometry,
 ): Chord {
   const [a, b] = [nodes[from - 1]!, nodes[to - 1]!];
-  const way = { from: a, by: bend(frame, a, b), to: b };
+  const line = { from: a, by: bend(frame, a, b), to: b };
   // Spread the icons of neighbouring chords so that they do not overlap.
   const aside = count <= MAX_ICONS ? (0.3 * (i - (count - 1) / 2)) / Math.max(1, count - 1) : 0;
   return {
     key: `${index} ${from} ${to}`,
     fault,
     path: curve(frame, a, b),
-    icon: directedPoint(way, both ? 0.5 + aside : 0.62),
+    icon: directedPoint(line, both ? 0.5 + aside : 0.62),
     hasIcon: count <= MAX_ICONS || i === Math.floor(count / 2),
-    arrow: both ? null : directedPoint(way, 0.44),
+    arrow: both ? null : directedPoint(line, 0.44),
   };
 }
 
 /** Return the point at fraction `t` of a curve, with the curve's direction there. */
-function directedPoint(way: Parameters<typeof along>[0], t: number): DirectedPoint {
-  const [at, ahead] = [along(way, t), along(way, t + 0.01)];
+function directedPoint(line: Parameters<typeof along>[0], t: number): DirectedPoint {
+  const [at, ahead] = [along(line, t), along(line, t + 0.01)];
   return { ...at, degrees: (Math.atan2(ahead.y - at.y, ahead.x - at.x) * 180) / Math.PI };
 }

@@ -1,5 +1,5 @@
 /** Draws messages on a canvas as dots that fly along curves from sender to receiver. */
-import { HELD, type MessageRole, roleOf } from "../run/messages";
+import { HELD, IN_FLIGHT, type MessageRole, roleOf } from "../run/messages";
 import { HUES } from "../ui/hues";
 import type { MessageView, NodeInfo } from "../wire";
 import { along, bend, type RingGeometry, type RingNode, type Point } from "./ringLayout";
@@ -59,10 +59,10 @@ export function createFlights(
 }
 
 /** The fraction of its curve at which a lost or cut message stops. */
-const STOP = 0.62;
+const STOP_FRACTION = 0.62;
 /** The fraction of its curve at which a delayed message waits. */
-const WAIT = 0.5;
-const stopOf = ({ fate }: Flight): number => (fate === 0 ? 1 : fate === HELD ? WAIT : STOP);
+const WAIT_FRACTION = 0.5;
+const stopOf = ({ fate }: Flight): number => (fate === IN_FLIGHT ? 1 : fate === HELD ? WAIT_FRACTION : STOP_FRACTION);
 
 /** Return the fraction of its curve that a message has travelled at the time `now`, in milliseconds. */
 export function progress(flight: Flight, now: number): number {
@@ -118,13 +118,13 @@ export function paint(
   unit: number,
 ): void {
   for (const [role, { line, alpha, dot, crowd = Infinity }] of STYLES) {
-    const some = flights.filter((flight) => flight.role === role);
-    if (!some.length) continue;
-    const share = Math.max(0.25, Math.min(1, crowd / some.length));
+    const roleFlights = flights.filter((flight) => flight.role === role);
+    if (!roleFlights.length) continue;
+    const share = Math.max(0.25, Math.min(1, crowd / roleFlights.length));
     context.strokeStyle = context.fillStyle = colors[role];
     stroke(
       context,
-      some.filter(({ fate }) => !fate),
+      roleFlights.filter(({ fate }) => fate === IN_FLIGHT),
       line * unit,
       alpha * share,
       ({ from, by, to }) => {
@@ -132,14 +132,16 @@ export function paint(
         context.quadraticCurveTo(by.x, by.y, to.x, to.y);
       },
     );
-    if (dots) paintDots(context, some, now, dot * unit);
+    if (dots) paintDots(context, roleFlights, now, dot * unit);
     // Held messages are hollow dots.
-    const waiting = some.filter((flight) => flight.fate === HELD && (!dots || progress(flight, now) >= WAIT));
-    stroke(context, waiting, 1.25 * unit, 1, (flight) => circle(context, along(flight, WAIT), 3 * unit));
+    const waiting = roleFlights.filter(
+      (flight) => flight.fate === HELD && (!dots || progress(flight, now) >= WAIT_FRACTION),
+    );
+    stroke(context, waiting, 1.25 * unit, 1, (flight) => circle(context, along(flight, WAIT_FRACTION), 3 * unit));
   }
   paintLost(
     context,
-    flights.filter(({ fate }) => fate && fate !== HELD),
+    flights.filter(({ fate }) => fate !== IN_FLIGHT && fate !== HELD),
     now,
     colors.lost,
     dots,
@@ -187,9 +189,9 @@ function paintLost(
 ): void {
   const arm = 3 * unit;
   context.strokeStyle = colour;
-  const ended = dots ? flights.filter((flight) => progress(flight, now) >= STOP) : flights;
+  const ended = dots ? flights.filter((flight) => progress(flight, now) >= STOP_FRACTION) : flights;
   stroke(context, ended, 1.25 * unit, 0.8, (flight) => {
-    const p = along(flight, STOP);
+    const p = along(flight, STOP_FRACTION);
     context.moveTo(p.x - arm, p.y - arm);
     context.lineTo(p.x + arm, p.y + arm);
     context.moveTo(p.x + arm, p.y - arm);
@@ -198,7 +200,7 @@ function paintLost(
   context.setLineDash([3 * unit, 3 * unit]);
   stroke(context, flights, 1.25 * unit, 0.3, (flight) => {
     context.moveTo(flight.from.x, flight.from.y);
-    for (let t = 0.1; t < STOP; t += 0.1) {
+    for (let t = 0.1; t < STOP_FRACTION; t += 0.1) {
       const p = along(flight, t);
       context.lineTo(p.x, p.y);
     }

@@ -66,8 +66,8 @@ export function ringGeometry(
   hasTags = false,
   characters = 0,
 ): RingGeometry {
-  const usual = Math.max(13, Math.min(28, Math.min(width, height) / 46));
-  const em = scale * usual;
+  const baseFontSize = Math.max(13, Math.min(28, Math.min(width, height) / 46));
+  const em = scale * baseFontSize;
   const isCrowded = peers > MAX_DISCS;
   const radiusWith = (beside: number, above: number) =>
     Math.max(4 * em, Math.min(width / 2 - beside * em, height / 2 - above * em));
@@ -77,19 +77,21 @@ export function ringGeometry(
   const radiusFor = (label: number) => radiusWith(TO_LABEL + Math.max(MIN_LABEL, label), characters ? 4.2 : 2.7);
   // An estimated text width decides whether there are labels, so that this does not depend on the font. The measured
   // width only decides how much space they get.
-  const worded = radiusFor(CHARACTER * characters);
-  const measured = radiusFor(Math.max(textWidth(plain ? "coordinator" : "suspected"), textWidth("n") * characters));
+  const estimatedRadius = radiusFor(CHARACTER * characters);
+  const measuredRadius = radiusFor(
+    Math.max(textWidth(plain ? "coordinator" : "suspected"), textWidth("n") * characters),
+  );
   // Attributes are important enough to accept a small ring, as long as the discs still fit on it.
-  const fitsAttributes = characters > 0 && plain && worded >= Math.max(4.5, 0.6 * peers) * em;
-  const hasLabels = fitsAttributes || (width >= 36 * usual && worded >= MIN_SHARE * tight);
-  const numbered = radiusWith(Math.max(3.6, 1.8 + textWidth(String(peers), true)), 3);
+  const fitsAttributes = characters > 0 && plain && estimatedRadius >= Math.max(4.5, 0.6 * peers) * em;
+  const hasLabels = fitsAttributes || (width >= 36 * baseFontSize && estimatedRadius >= MIN_SHARE * tight);
+  const radiusWithNumbers = radiusWith(Math.max(3.6, 1.8 + textWidth(String(peers), true)), 3);
   const radius = hasLabels
-    ? Math.max(0.85 * worded, Math.min(worded, measured))
+    ? Math.max(0.85 * estimatedRadius, Math.min(estimatedRadius, measuredRadius))
     : hasNumbers
       ? hasTags
         ? radiusWith(3.6, 2.4)
         : tight
-      : numbered;
+      : radiusWithNumbers;
   const disc = isCrowded ? 0.65 * em : discOn(radius);
   const rim = plain ? radius : radius - (isCrowded ? 2 * em : disc + 0.7 * em);
   return {
@@ -156,12 +158,12 @@ export interface RingNode extends Point {
 export function layoutNodes(
   peers: readonly PeerView[],
   frame: RingGeometry,
-  outstanding: ReadonlySet<number>,
+  highlighted: ReadonlySet<number>,
   isAbsent: (peer: number) => boolean = () => false,
 ): RingNode[] {
   const most = peers.reduce((most, peer) => Math.max(most, peer.copies), 0);
   const smallest = Math.max(3, frame.disc * 0.76);
-  const discs = peers.filter(({ peer }) => !frame.isCrowded || outstanding.has(peer));
+  const discs = peers.filter(({ peer }) => !frame.isCrowded || highlighted.has(peer));
   const spaced = spread(
     discs.map((peer) => peer.position * TURN),
     (2 * frame.disc + 0.35 * frame.em) / frame.radius,
@@ -194,7 +196,7 @@ export function markAt(
   position: number,
   nodes: readonly RingNode[],
   frame: RingGeometry,
-  half: number,
+  halfWidth: number,
 ): Point & { readonly angle: number } {
   const wanted = position * TURN;
   const clockwise = (from: number, to: number) => (to - from + TURN) % TURN;
@@ -203,8 +205,8 @@ export function markAt(
     .sort((a, b) => clockwise(wanted, a.angle) - clockwise(wanted, b.angle));
   const [after, before] = [discs[0], discs.at(-1)];
   if (!after || !before) return { angle: wanted, ...polar(frame, wanted, frame.radius) };
-  const least = (before.r + half) / frame.radius;
-  const most = (clockwise(before.shown, after.shown) || TURN) - (after.r + half) / frame.radius;
+  const least = (before.r + halfWidth) / frame.radius;
+  const most = (clockwise(before.shown, after.shown) || TURN) - (after.r + halfWidth) / frame.radius;
   const fits = least <= most;
   const off = clockwise(before.angle, wanted) + before.angle - before.shown;
   const angle = before.shown + (fits ? Math.max(least, Math.min(most, off)) : (least + most) / 2);
@@ -212,8 +214,8 @@ export function markAt(
 }
 
 /** Return the position of a peer's mark with the given index. The marks form a row from the disc towards the center. */
-export const markPlace = ({ x, y, r, shown }: RingNode, number: number, { em }: RingGeometry): Point =>
-  polar({ cx: x, cy: y }, shown, -(r + (1 + number * 1.35) * em));
+export const markPlace = ({ x, y, r, shown }: RingNode, index: number, { em }: RingGeometry): Point =>
+  polar({ cx: x, cy: y }, shown, -(r + (1 + index * 1.35) * em));
 
 /**
  * Return a function that maps a true angle on the ring to the angle at which it is drawn.
@@ -275,7 +277,7 @@ export function spread(wanted: readonly number[], gap: number): number[] {
   const sorted = order.map((i) => wanted[i]!);
   // To handle the wrap-around, we lay out three copies of the circle in a row and use the middle copy.
   const turns = [-TURN, 0, TURN].flatMap((turn) => sorted.map((angle) => angle + turn));
-  const spaced = blocks(turns, step).flatMap((block) =>
+  const spaced = mergeIntoBlocks(turns, step).flatMap((block) =>
     Array.from({ length: block.size }, (_, k) => block.start + k * step),
   );
   const result = new Array<number>(n);
@@ -290,7 +292,7 @@ interface Block {
   readonly start: number;
 }
 
-function blocks(wanted: readonly number[], step: number): Block[] {
+function mergeIntoBlocks(wanted: readonly number[], step: number): Block[] {
   const done: Block[] = [];
   for (const angle of wanted) {
     let block: Block = { size: 1, sum: angle, start: angle };
@@ -383,8 +385,8 @@ export function placeLabels(
 
 /** Split a long text into two lines of similar length. */
 function splitLine(note: string, frame: RingGeometry): string[] {
-  const room = (frame.width / 2 - frame.radius) / frame.em - TO_LABEL;
-  if (note.length <= 11 && textWidth(note) <= room) return [note];
+  const freeWidth = (frame.width / 2 - frame.radius) / frame.em - TO_LABEL;
+  if (note.length <= 11 && textWidth(note) <= freeWidth) return [note];
   const blanks = [...note.matchAll(/ /g)].map(({ index }) => index);
   if (note.length <= 9 || !blanks.length) return [note];
   const off = (blank: number) => Math.abs(blank - note.length / 2 + 0.5);
@@ -465,12 +467,12 @@ function labelOf({ node, number, lines, isBold, x, y, height, anchor }: Box, fra
   const leader = { x1: edge.x, y1: edge.y, x2: x + (anchor === "end" ? 3 : -3), y2: y };
   const moved = Math.hypot(x - home.x, y - home.y) > 1.6 * frame.em;
   const first = y - height / 2 + (LINE * frame.em) / 2;
-  const room = (anchor === "end" ? x : frame.width - x) - EDGE;
+  const freeWidth = (anchor === "end" ? x : frame.width - x) - EDGE;
   const size = Math.min(
-    fitText(number, room, frame.em, true).size,
-    ...lines.map((line) => fitText(line, room, frame.em, isBold).size),
+    fitText(number, freeWidth, frame.em, true).size,
+    ...lines.map((line) => fitText(line, freeWidth, frame.em, isBold).size),
   );
-  const fitted = lines.map((line) => fitText(line, room, size, isBold).text);
+  const fitted = lines.map((line) => fitText(line, freeWidth, size, isBold).text);
   return { peer: node.peer, number, lines: fitted, size, x, y: first, anchor, leader: moved ? leader : null };
 }
 
@@ -479,14 +481,15 @@ function labelOf({ node, number, lines, isBold, x, y, height, anchor }: Box, fra
 /** Return the SVG path of the clockwise arc between two angles. Equal angles give a full circle. */
 export function arc(frame: Pick<RingGeometry, "cx" | "cy">, from: number, to: number, radius: number): string {
   const sweep = (((to - from) % TURN) + TURN) % TURN;
-  const r = fix(radius);
-  if (sweep > TURN - 1e-6 || sweep === 0) return `M${fix(frame.cx)} ${fix(frame.cy - radius)}a${r} ${r} 0 1 1 -.01 0z`;
-  return `M${pair(polar(frame, from, radius))}A${r} ${r} 0 ${sweep > Math.PI ? 1 : 0} 1 ${pair(polar(frame, to, radius))}`;
+  const r = formatNumber(radius);
+  if (sweep > TURN - 1e-6 || sweep === 0)
+    return `M${formatNumber(frame.cx)} ${formatNumber(frame.cy - radius)}a${r} ${r} 0 1 1 -.01 0z`;
+  return `M${formatPoint(polar(frame, from, radius))}A${r} ${r} 0 ${sweep > Math.PI ? 1 : 0} 1 ${formatPoint(polar(frame, to, radius))}`;
 }
 
 /** Return the SVG path of a radial line at `angle`, between the distances `from` and `to` from the center. */
 export const spoke = (frame: Pick<RingGeometry, "cx" | "cy">, angle: number, from: number, to: number): string =>
-  `M${pair(polar(frame, angle, from))}L${pair(polar(frame, angle, to))}`;
+  `M${formatPoint(polar(frame, angle, from))}L${formatPoint(polar(frame, angle, to))}`;
 
 /** Return the control point of a quadratic curve from `a` to `b` that bends towards the center of the ring. */
 export function bend(frame: Pick<RingGeometry, "cx" | "cy">, a: Point, b: Point): Point {
@@ -499,7 +502,7 @@ export function bend(frame: Pick<RingGeometry, "cx" | "cy">, a: Point, b: Point)
 
 /** Return the SVG path of a curve from `a` to `b` that bends towards the center of the ring. */
 export const curve = (frame: Pick<RingGeometry, "cx" | "cy">, a: Point, b: Point): string =>
-  `M${pair(a)}Q${pair(bend(frame, a, b))} ${pair(b)}`;
+  `M${formatPoint(a)}Q${formatPoint(bend(frame, a, b))} ${formatPoint(b)}`;
 
 /** Return the point at `t`, from 0 to 1, on the quadratic curve with the control point `by`. */
 export function along({ from, by, to }: { from: Point; by: Point; to: Point }, t: number): Point {
@@ -508,5 +511,5 @@ export function along({ from, by, to }: { from: Point; by: Point; to: Point }, t
   return { x: at(from.x, by.x, to.x), y: at(from.y, by.y, to.y) };
 }
 
-const fix = (n: number): string => n.toFixed(1);
-const pair = ({ x, y }: Point): string => `${fix(x)} ${fix(y)}`;
+const formatNumber = (n: number): string => n.toFixed(1);
+const formatPoint = ({ x, y }: Point): string => `${formatNumber(x)} ${formatNumber(y)}`;

@@ -65,7 +65,7 @@ export function placeTags<T extends Tag>(
     const neighbours = discs.filter(
       ({ x, y, r }) => (x !== tag.x || y !== tag.y) && Math.hypot(x - tag.x, y - tag.y) < reach + r,
     );
-    const places = (tag.isOptional ? [0] : SHIFTS).flatMap((shift) =>
+    const candidates = (tag.isOptional ? [0] : SHIFTS).flatMap((shift) =>
       TURNS.map((turn) => {
         const box = beside({ ...tag, r: tag.r + shift * frame.em }, tag.angle + turn * TURN, frame);
         const padded = { ...box, width: box.width + GAP, height: box.height + GAP };
@@ -78,7 +78,7 @@ export function placeTags<T extends Tag>(
         };
       }),
     );
-    const { box, hidden } = places.reduce((best, one) => (one.cost < best.cost ? one : best));
+    const { box, hidden } = candidates.reduce((best, candidate) => (candidate.cost < best.cost ? candidate : best));
     if (tag.isOptional && hidden > frame.em) return [];
     taken.push(box);
     return { ...tag, ...box };
@@ -89,7 +89,7 @@ function beside({ x, y, r, width, height }: Tag, angle: number, frame: RingGeome
   const [across, up] = [Math.abs(Math.sin(angle)), Math.abs(Math.cos(angle))];
   const reach = Math.min((width / 2 + r + GAP) / across, (height / 2 + r + GAP) / up);
   const at = polar({ cx: x, cy: y }, angle, reach);
-  const within = (value: number, size: number, room: number) =>
+  const clamp = (value: number, size: number, room: number) =>
     Math.max(size / 2 + GAP, Math.min(room - size / 2 - GAP, value));
-  return { x: within(at.x, width, frame.width), y: within(at.y, height, frame.height), width, height };
+  return { x: clamp(at.x, width, frame.width), y: clamp(at.y, height, frame.height), width, height };
 }

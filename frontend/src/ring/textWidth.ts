@@ -2,7 +2,7 @@
 
 /** The smallest legible font size, in pixels. */
 export const MIN_TEXT = 13;
-const MAX_REMEMBERED = 5000;
+const MAX_CACHED_WIDTHS = 5000;
 /** A safety factor for measured widths, because browsers round the widths of letters at small font sizes. */
 const ROUNDING = 1.03;
 
@@ -16,7 +16,7 @@ export function textWidth(text: string, isBold = false): number {
   const shape = text.replace(/\d/g, "0");
   const key = `${+isBold}${shape}`;
   if (!widths.has(key)) {
-    if (widths.size >= MAX_REMEMBERED) widths.clear();
+    if (widths.size >= MAX_CACHED_WIDTHS) widths.clear();
     ruler ??= {
       context: document.createElement("canvas").getContext("2d")!,
       family: getComputedStyle(document.body).fontFamily,
@@ -32,10 +32,15 @@ export function textWidth(text: string, isBold = false): number {
  *
  * The font shrinks from `maxSize` down to `MIN_TEXT`. If that is not enough, the text is cut and ends with "…".
  */
-export function fitText(text: string, room: number, most: number, isBold = false): { text: string; size: number } {
-  const size = Math.min(most, Math.max(MIN_TEXT, room / (textWidth(text, isBold) || 1)));
+export function fitText(
+  text: string,
+  maxWidth: number,
+  maxSize: number,
+  isBold = false,
+): { text: string; size: number } {
+  const size = Math.min(maxSize, Math.max(MIN_TEXT, maxWidth / (textWidth(text, isBold) || 1)));
   const letters = [...text];
   let shown = text;
-  while (textWidth(shown, isBold) * size > room + 0.01 && letters.pop()) shown = `${letters.join("")}…`;
+  while (textWidth(shown, isBold) * size > maxWidth + 0.01 && letters.pop()) shown = `${letters.join("")}…`;
   return { text: shown, size };
 }

@@ -36,8 +36,8 @@ export interface View {
   readonly caption?: string;
 }
 
-const MATRIX = "Rows are observers, columns members; ticks since the last heartbeat.";
-const LIST = { isPart: true, isList: true };
+const MATRIX_CAPTION = "Rows are observers, columns members; ticks since the last heartbeat.";
+const LIST_PANEL = { isPart: true, isList: true };
 
 export const VIEWS: readonly View[] = [
   { name: "ring", title: "Ring", key: "r", View: RingView },
@@ -59,20 +59,27 @@ export const VIEWS: readonly View[] = [
     isPart: true,
     fits: (run) => run.has.lists,
     canSort: (run) => blockOf(run.shown!) === 1,
-    caption: MATRIX,
+    caption: MATRIX_CAPTION,
   },
-  { name: "events", title: "Events", key: "e", includes: { name: "operations", key: "o" }, View: Events, ...LIST },
+  {
+    name: "events",
+    title: "Events",
+    key: "e",
+    includes: { name: "operations", key: "o" },
+    View: Events,
+    ...LIST_PANEL,
+  },
   {
     name: "grade",
     title: "Grade",
     key: "g",
     includes: { name: "guarantees", key: "u" },
     View: Grade,
-    ...LIST,
+    ...LIST_PANEL,
     fits: (run) => run.hasTest,
   },
-  { name: "guarantees", title: "Guarantees", key: "u", View: Grade, ...LIST, fits: (run) => !run.hasTest },
-  { name: "output", title: "Output", key: "t", View: Output, ...LIST, fits: (run) => run.output.length > 0 },
+  { name: "guarantees", title: "Guarantees", key: "u", View: Grade, ...LIST_PANEL, fits: (run) => !run.hasTest },
+  { name: "output", title: "Output", key: "t", View: Output, ...LIST_PANEL, fits: (run) => run.output.length > 0 },
 ];
 
 /** Return the views that are available for a run. */

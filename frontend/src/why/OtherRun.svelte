@@ -29,7 +29,7 @@
   /** The caption quotes the removed scenario lines only if there are at most this many. */
   const MAX_LINES = 3;
   /** How many ticks to look ahead for an operation's outcome. Nearly every operation ends or times out by then. */
-  const LOOK_AHEAD = 100;
+  const LOOK_AHEAD_TICKS = 100;
 
   const text = $derived(explanation.other_run!);
   const lines = $derived(explanation.without ?? []);
@@ -37,7 +37,7 @@
    * The removed lines that the user injected. The caption calls them "your action", because the user clicked a button
    * and may never have seen the line.
    */
-  const own = $derived(run.info!.injected.filter(({ tick, text }) => lines.includes(`AT ${tick} ${text}`)));
+  const userActions = $derived(run.info!.injected.filter(({ tick, text }) => lines.includes(`AT ${tick} ${text}`)));
   const preview = new LatestQuery((tick, signal) => run.source.preview(text, Number(tick), signal), { cacheSize: 20 });
   $effect(() => preview.request(String(run.cursor)));
   onDestroy(() => preview.close());
@@ -49,7 +49,7 @@
     return {
       shown: restrictTo(run.has, snapshot),
       info: run.info!,
-      operations: run.node ? operations.map((one) => ({ ...one, quorum: 0 })) : operations,
+      operations: run.node ? operations.map((entry) => ({ ...entry, quorum: 0 })) : operations,
       properties: history.properties,
       expected: new Set(),
       wrong: new Set(
@@ -72,7 +72,7 @@
   const later = new LatestQuery((tick, signal) => run.source.preview(text, Number(tick), signal), { cacheSize: 20 });
   // A saved run cannot compute a later snapshot. It does not need to, because its previews contain the whole history.
   $effect(() =>
-    later.request(isBehind && !run.source.offline ? `${Math.min(run.ticks, run.cursor + LOOK_AHEAD)}` : null),
+    later.request(isBehind && !run.source.offline ? `${Math.min(run.ticks, run.cursor + LOOK_AHEAD_TICKS)}` : null),
   );
   onDestroy(() => later.close());
   const twin = $derived.by(() => {
@@ -92,10 +92,10 @@
     <h3>Without the cause <span class="quiet">· tick {moment ? lastTickOf(moment.shown.tick) : run.tick}</span></h3>
     <p class="small quiet">
       The same run, played without
-      {#if lines.length && own.length === lines.length}
-        your {own.length > 1
-          ? `${own.length} actions`
-          : `action at tick ${own[0]!.tick}`}{:else if lines.length && lines.length <= MAX_LINES}
+      {#if lines.length && userActions.length === lines.length}
+        your {userActions.length > 1
+          ? `${userActions.length} actions`
+          : `action at tick ${userActions[0]!.tick}`}{:else if lines.length && lines.length <= MAX_LINES}
         {#each lines as line, i (i)}{i ? ", " : ""}<code>{line}</code>{/each}{:else}the root causes{/if}.
       {#if !run.source.offline}<button class="link" disabled={scenarioLoader.busy} onclick={open}>
           Open this run

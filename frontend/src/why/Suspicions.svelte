@@ -26,25 +26,25 @@
       words: "Suspected by",
       verb: "suspect",
       ask: (by: number) => whySuspected(peer, by, shown.tick),
-      some: ages.filter(({ age }) => age !== NOT_LISTED && age > run.info!.t_fail),
+      entries: ages.filter(({ age }) => age !== NOT_LISTED && age > run.info!.t_fail),
     },
     {
       words: "Removed by",
       verb: "no longer list",
       ask: (by: number) => whyUnlisted(peer, by, shown),
-      some: ages.filter(({ age }) => age === NOT_LISTED),
+      entries: ages.filter(({ age }) => age === NOT_LISTED),
     },
   ]);
 </script>
 
-{#each rows as { words, verb, some, ask } (words)}
-  {#if some.length}
+{#each rows as { words, verb, entries, ask } (words)}
+  {#if entries.length}
     <div class="row small">
-      <span>{words} {some.length} of {observers.length}. <strong>Why?</strong> Peer</span>
-      {#each some.slice(0, MAX_SHOWN) as { by } (by)}
+      <span>{words} {entries.length} of {observers.length}. <strong>Why?</strong> Peer</span>
+      {#each entries.slice(0, MAX_SHOWN) as { by } (by)}
         <WhyButton {run} question={ask(by)} text={String(by)} label="Why does peer {by} {verb} peer {peer}?" />
       {/each}
-      {#if some.length > MAX_SHOWN}<span class="quiet">and {plural(some.length - MAX_SHOWN, "other")}</span>{/if}
+      {#if entries.length > MAX_SHOWN}<span class="quiet">and {plural(entries.length - MAX_SHOWN, "other")}</span>{/if}
     </div>
   {/if}
 {/each}

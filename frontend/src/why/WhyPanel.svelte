@@ -23,7 +23,7 @@
   let { run, isStage = false, onclose }: { run: Run; isStage?: boolean; onclose: () => void } = $props();
 
   /** A headline with more characters than this gets a smaller font. */
-  const LONG = 150;
+  const LONG_HEADLINE_CHARACTERS = 150;
 
   /**
    * The styles for the list of steps, from the most spacious to the most compact. We use the first in which all steps
@@ -32,11 +32,11 @@
   const FOLDS = ["whole", "tight", "two-lines", "one-line"];
 
   /** On a phone, where steps scroll sideways, this many pixels of the previous step stay visible. */
-  const PEEK = 24;
+  const PEEK_PIXELS = 24;
 
   const PART_LABELS = { root: "root cause", cause: "", missing: "", effect: "the effect" };
   let panel: HTMLElement | undefined = $state();
-  let [roomWidth, roomHeight] = $state([0, 0]);
+  let [stepsWidth, stepsHeight] = $state([0, 0]);
   const { why } = $derived(run);
   /**
    * The id of the message that the question is about, if any. The pattern is strict because the id goes into a command.
@@ -68,13 +68,13 @@
   });
   // Keep the open step visible, even when the picture loads and changes the available space.
   $effect(() => {
-    void [roomWidth, roomHeight, steps, hasSteps, run.shown?.tick];
+    void [stepsWidth, stepsHeight, steps, hasSteps, run.shown?.tick];
     const list = panel?.querySelector("ol");
     if (!list || !hasSteps) return;
     FOLDS.find((fold) => ((list.dataset["fold"] = fold), list.scrollHeight <= list.clientHeight));
     const chosen = run.step === null ? null : list.children[run.step];
     if (list.scrollHeight > list.clientHeight) chosen?.scrollIntoView({ block: "nearest" });
-    else if (chosen) list.scrollLeft += chosen.getBoundingClientRect().x - list.getBoundingClientRect().x - PEEK;
+    else if (chosen) list.scrollLeft += chosen.getBoundingClientRect().x - list.getBoundingClientRect().x - PEEK_PIXELS;
   });
 
   // For keyboard users, move the focus to each new explanation, and back to the opening button afterwards.
@@ -156,13 +156,18 @@
         {#if seconds > 1}<span aria-hidden="true">{seconds} s</span>{/if}
       </p>
     {:else}
-      <p class="answer sentence" class:notice={!isStage} class:long={headline.length > LONG} role="status">
+      <p
+        class="answer sentence"
+        class:notice={!isStage}
+        class:long={headline.length > LONG_HEADLINE_CHARACTERS}
+        role="status"
+      >
         <Sentence text={headline} />
       </p>
     {/if}
   </div>
   {#if isStage}<div class="pictures"><WhyPictures {run} explanation={why.answer} /></div>{/if}
-  <div class="steps stack" bind:clientWidth={roomWidth} bind:clientHeight={roomHeight}>
+  <div class="steps stack" bind:clientWidth={stepsWidth} bind:clientHeight={stepsHeight}>
     {#if !why.answer}
       {#each why.problem || !hasSteps ? [] : ["2.5rem", "1rem", "1rem"] as height, i (i)}<div
           class="skeleton"

@@ -20,13 +20,13 @@ export function subjectsOf(
   tick: number,
 ): Subjects {
   const fact = step?.fact;
-  const own = fact && "transaction" in fact ? fact.transaction : null;
+  const stepTransaction = fact && "transaction" in fact ? fact.transaction : null;
   const key = fact && "key" in fact ? fact.key : null;
   const find = (number?: number | null) => operations.find(({ transaction }) => transaction === number);
   const explained = find(explanation?.transaction);
   // Hide the explained operation once it has ended, because it would distract from a step about something else.
   const isCurrent = explained && (explained.ended === null || explained.ended >= tick || tick === explanation!.tick);
-  const operation = find(own) ?? (isCurrent ? explained : null);
+  const operation = find(stepTransaction) ?? (isCurrent ? explained : null);
   return { key: explanation?.key || key || operation?.key || null, operation, peers: step?.peers ?? [] };
 }
 
@@ -40,7 +40,7 @@ export function decidingMoment(
   { steps, tick, transaction }: Explanation,
   operations: readonly OperationView[],
 ): { step: number; tick: number } {
-  const step = Math.max(0, steps.findLastIndex((one) => one.tick <= (tick ?? Infinity))); // prettier-ignore
-  const ended = operations.find((one) => one.transaction === transaction)?.ended ?? 0;
+  const step = Math.max(0, steps.findLastIndex((candidate) => candidate.tick <= (tick ?? Infinity))); // prettier-ignore
+  const ended = operations.find((operation) => operation.transaction === transaction)?.ended ?? 0;
   return { step, tick: Math.max(tick ?? steps[step]!.tick, ended) };
 }

@@ -14,8 +14,8 @@
    * The entries as they were when the mouse or the keyboard focus entered the legend. They stay frozen meanwhile, so
    * that no entry moves away while the user reads it.
    */
-  let [pointedAt, focusedAt] = $state<(readonly LegendEntry[] | null)[]>([null, null]);
-  const shown = $derived(pointedAt ?? focusedAt ?? entries);
+  let [frozenByPointer, frozenByFocus] = $state<(readonly LegendEntry[] | null)[]>([null, null]);
+  const shown = $derived(frozenByPointer ?? frozenByFocus ?? entries);
   /** The entry that the Tab key focuses: the open entry, or else the first. All entries share one tab stop. */
   const tabStop = $derived((shown.find(({ name }) => name === open?.name) ?? shown[0])?.name);
 
@@ -41,17 +41,17 @@
     // A touch fires `pointerleave` as soon as the finger is lifted, so we leave it to the click handler.
     if (pointerType === "touch") return;
     open = entry;
-    pointedAt = entry && shown;
+    frozenByPointer = entry && shown;
   }
 
   function focus({ target }: FocusEvent, entry: LegendEntry) {
     open = entry;
-    focusedAt = (target as Element).matches(":focus-visible") ? shown : null;
+    frozenByFocus = (target as Element).matches(":focus-visible") ? shown : null;
   }
 
   function blur({ relatedTarget, target }: FocusEvent) {
     if ((target as Element).closest("ul")?.contains(relatedTarget as Node | null)) return;
-    open = focusedAt = null;
+    open = frozenByFocus = null;
   }
 </script>
 

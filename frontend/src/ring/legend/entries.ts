@@ -1,6 +1,6 @@
 /** The texts of the ring's legend, and functions that select the entries for the symbols that a ring shows. */
 import type { FollowedKey } from "../../run/followedKey";
-import { HELD, isUnnamed, type MessageRole, roleNames } from "../../run/messages";
+import { HELD, IN_FLIGHT, isUnnamed, type MessageRole, roleNames } from "../../run/messages";
 import type { PeerAppearance, Status } from "../../run/peers";
 import { HUES } from "../../ui/hues";
 import { type FaultImpact, MAX_DETAILED, type NodeInfo } from "../../wire";
@@ -209,7 +209,7 @@ export class RecentMessages {
   entries(flights: readonly Flight[], tick: number, node: NodeInfo | null): LegendEntry[] {
     for (const { role, kind, fate } of flights) {
       this.lastDrawn.set(node && role !== "gossip" ? `own ${kind}` : role, tick);
-      if (fate) this.lastDrawn.set(fate === HELD ? "held" : "lost", tick);
+      if (fate !== IN_FLIGHT) this.lastDrawn.set(fate === HELD ? "held" : "lost", tick);
     }
     const isRecent = (name: string) => {
       const age = tick - (this.lastDrawn.get(name) ?? -Infinity);

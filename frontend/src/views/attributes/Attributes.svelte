@@ -23,7 +23,7 @@
     {
       title: "Peer",
       kind: "head",
-      text: (one) => (isUp(one) ? one.peer : `${one.peer}, ${stateLabel(one.state)}`),
+      text: (view) => (isUp(view) ? view.peer : `${view.peer}, ${stateLabel(view.state)}`),
       open: ({ peer }) => run.selectPeer(peer),
     },
     ...names.map((name): Column<PeerView> => ({

@@ -13,7 +13,11 @@
   let { run, track, time }: { run: Run; track: Track; time: Cursor } = $props();
 
   /** The margins around the plot, in pixels. */
-  const [LEFT, RIGHT, TOP, BOTTOM, LANE, LANES, PLOT, CHARACTER] = [44, 16, 6, 22, 18, 288, 64, 7.5];
+  const [LEFT, RIGHT, TOP, BOTTOM] = [44, 16, 6, 22];
+  /** The height of a lane that can hold text, and the maximum height of all lanes together, in pixels. */
+  const [LANE, LANES] = [18, 288];
+  /** The height of a plot of numbers, and the width of a character, in pixels. */
+  const [PLOT, CHARACTER] = [64, 7.5];
   /** The caption lists at most this many values, and at most this many peers for each value. */
   const MAX_NAMED = 4;
 
@@ -42,11 +46,13 @@
   const y = (value: number) => (height * (most - value)) / (most - least);
 
   /** The caption text, which lists the values at the cursor and the peers that have them, starting with the rarest. */
-  const now = $derived.by(() => {
+  const currentValues = $derived.by(() => {
     const groups = peersByValue(run.shown!, track.name, run.tracks).sort(([, a], [, b]) => a.length - b.length);
-    const who = (some: number[]) =>
-      some.length > MAX_NAMED ? `${some.length} peers` : `${some.length > 1 ? "peers" : "peer"} ${joinWords(some)}`;
-    const named = groups.slice(0, MAX_NAMED).map(([value, some]) => `${clip(value, 24)} at ${who(some)}`);
+    const nameHolders = (holders: number[]) =>
+      holders.length > MAX_NAMED
+        ? `${holders.length} peers`
+        : `${holders.length > 1 ? "peers" : "peer"} ${joinWords(holders)}`;
+    const named = groups.slice(0, MAX_NAMED).map(([value, holders]) => `${clip(value, 24)} at ${nameHolders(holders)}`);
     return [...named, ...(groups.length > MAX_NAMED ? ["…"] : [])].join("; ");
   });
 
@@ -56,8 +62,8 @@
 </script>
 
 <figure data-attribute={track.name}>
-  <figcaption class="one-line" title={now}>
-    <strong data-picture-text>{track.name}</strong> <span class="quiet small">{now}</span>
+  <figcaption class="one-line" title={currentValues}>
+    <strong data-picture-text>{track.name}</strong> <span class="quiet small">{currentValues}</span>
   </figcaption>
   <!-- svelte-ignore a11y_click_events_have_key_events (the page's arrow keys move the cursor) -->
   <div
@@ -67,7 +73,7 @@
     aria-valuemin="0"
     aria-valuemax={ticks}
     aria-valuenow={time.tick}
-    aria-valuetext="tick {time.tick}: {now}"
+    aria-valuetext="tick {time.tick}: {currentValues}"
     style:height="{(TOP + height + BOTTOM) * scale.value}px"
     bind:clientWidth={outerWidth}
     {@attach zoomable(zoom, tickAt, () => time.tick)}
@@ -86,10 +92,10 @@
               {peer}
             </text>
           {/each}
-          {#each groupBy(spans, ({ value }) => hueColor(track.words.get(valueText(value))!)) as [color, some] (color)}
+          {#each groupBy(spans, ({ value }) => hueColor(track.words.get(valueText(value))!)) as [color, group] (color)}
             <path
               style:fill={color}
-              d={some.map(({ from, to, top }) => `M${x(from)} ${top}H${x(to)}v${0.9 * lane}H${x(from)}z`).join("")}
+              d={group.map(({ from, to, top }) => `M${x(from)} ${top}H${x(to)}v${0.9 * lane}H${x(from)}z`).join("")}
             />
           {/each}
           {#each lane < LANE ? [] : spans.filter(({ from, to }) => x(to) - x(from) > 5 * CHARACTER) as { from, to, top, value }, i (i)}

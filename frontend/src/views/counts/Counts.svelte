@@ -26,7 +26,7 @@
     ["Missing", "missing", "copies", "suspect"],
   ] as const;
 
-  const fits = $derived({ traffic: !run.unknown.has("messages"), members: run.has.lists, copies: run.has.ring });
+  const hasPlot = $derived({ traffic: !run.unknown.has("messages"), members: run.has.lists, copies: run.has.ring });
   const lacksMessages = $derived(run.unknown.has("messages"));
   const series = $derived(run.model.series);
   const curvesOf = (wanted: string) =>
@@ -40,7 +40,7 @@
   );
   const columns = $derived<Column<number>[]>([
     { title: "Tick", kind: "head", text: (tick) => tick, open: (tick) => run.goToMark(tick) },
-    ...COUNTS.filter(([, , plot]) => fits[plot]).map(([title, name]): Column<number> => ({
+    ...COUNTS.filter(([, , plot]) => hasPlot[plot]).map(([title, name]): Column<number> => ({
       title,
       kind: "number",
       text: (tick) => series[name][tick - series.start] ?? "",
@@ -61,7 +61,7 @@
 {:else}
   <div class="plots" data-picture="counts" role="region" aria-label="Plots">
     {#if lacksMessages}<p class="quiet">A log does not contain messages, so there is no plot of them.</p>{/if}
-    {#each PLOTS.filter(([name]) => fits[name]) as [name, title] (name)}<Chart
+    {#each PLOTS.filter(([name]) => hasPlot[name]) as [name, title] (name)}<Chart
         {title}
         curves={curvesOf(name)}
         time={run}

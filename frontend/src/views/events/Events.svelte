@@ -23,7 +23,7 @@
   /** The maximum number of lines in the enlarged list. */
   const MAX_LINES = 500;
   /** The height of the compact list on a phone, in lines. There the whole page scrolls, so nothing else limits it. */
-  const SCROLLING_ROOM = 10;
+  const PHONE_LINES = 10;
   const VOTE_SYMBOLS: Record<Vote, string> = { yes: "●", no: "✕", replied: "◐", late: "◌", waiting: "○" };
   const isPhone = new MediaQuery("max-width: 760px");
 
@@ -33,7 +33,7 @@
   const heights = new SvelteMap<string, number>();
   const lineHeight = $derived(24 * scale.value);
 
-  const words = $derived(compact ? "" : run.focus.words.trim());
+  const searchText = $derived(compact ? "" : run.focus.words.trim());
   // This is a separate derived value, so that the events are not collected again when other parts of `run.info` change.
   const injected = $derived(run.info!.injected);
   const events = $derived(
@@ -44,22 +44,22 @@
   const count = $derived(events.findLastIndex(({ tick }) => tick < run.shown!.tick) + 1);
   const past = $derived(feedLines(events, count));
   const all = $derived.by(() => {
-    const chosen = (test: (one: OperationView) => boolean) =>
-      run.operations.filter(test).map((one) => ofOperation(one, run));
+    const chosen = (test: (operation: OperationView) => boolean) =>
+      run.operations.filter(test).map((operation) => ofOperation(operation, run));
     const newestFirst = (lines: FeedLine[]) => lines.sort((a, b) => b.tick - a.tick);
-    if (words) return newestFirst(chosen((one) => matches(one, words)).reverse());
+    if (searchText) return newestFirst(chosen((operation) => matches(operation, searchText)).reverse());
     const waiting = chosen(({ ended }) => ended === null);
     return waiting.length ? newestFirst([...feedLines(waiting, waiting.length), ...past]) : past;
   });
   const lines = $derived.by(() => {
     if (!compact) return chooseLines(all, MAX_LINES, () => 1);
-    const room = isPhone.current ? SCROLLING_ROOM * lineHeight : height;
+    const availableHeight = isPhone.current ? PHONE_LINES * lineHeight : height;
     const heightOf = ({ text }: FeedLine) => heights.get(text) ?? lineHeight;
-    const fitting = chooseLines(all, room, heightOf);
+    const fitting = chooseLines(all, availableHeight, heightOf);
     // If some lines are hidden, reserve one line for the "more events" button.
-    return fitting.length < all.length ? chooseLines(all, room - lineHeight, heightOf) : fitting;
+    return fitting.length < all.length ? chooseLines(all, availableHeight - lineHeight, heightOf) : fitting;
   });
-  const newestOwn = $derived(lines.find(({ isOwn }) => isOwn));
+  const newestUserLine = $derived(lines.find(({ isOwn }) => isOwn));
   const hidden = $derived(all.length - lines.length);
 
   $effect(() => {
@@ -99,7 +99,7 @@
 
 <div class="stack" class:compact>
   {#if run.has.clients && run.isSimulated && !onlyOperations}<OperationField {run} />{/if}
-  {#if !compact && (run.allOperations.length || words)}
+  {#if !compact && (run.allOperations.length || searchText)}
     <input
       class="small"
       type="search"
@@ -125,7 +125,7 @@
         <li
           class="small"
           class:chosen={operation && operation.transaction === run.operation?.transaction}
-          class:pinned={compact && line === newestOwn}
+          class:pinned={compact && line === newestUserLine}
           data-tone={tone}
           data-transaction={line.operation?.transaction}
         >
@@ -143,8 +143,8 @@
               {#if operation && !compact}<span class="quiet">· {detailsOf(operation)}</span>{/if}
             </span>
             {#if operation && run.has.ring && !votesMislead(operation)}
-              {@const said = describeVotes(run.node ? { ...operation, quorum: 0 } : operation)}
-              <span class="pips quiet" role="img" title={said} aria-label={said}>
+              {@const votesText = describeVotes(run.node ? { ...operation, quorum: 0 } : operation)}
+              <span class="pips quiet" role="img" title={votesText} aria-label={votesText}>
                 {votes(operation)
                   .map((vote) => VOTE_SYMBOLS[vote])
                   .join("")}
@@ -159,7 +159,7 @@
           {/if}
         </li>
       {:else}
-        <li class="quiet small">{words ? "No operation matches." : "Nothing has happened yet."}</li>
+        <li class="quiet small">{searchText ? "No operation matches." : "Nothing has happened yet."}</li>
       {/each}
     </ol>
     {#if hidden && compact}

@@ -23,11 +23,11 @@
   // Submitting an empty field sends the example that the placeholder shows.
   const line = $derived(text.trim() || example);
   const words = $derived(wordsOf(line));
-  const kind = $derived(kinds.find((one) => one === words[0]?.toLowerCase()));
+  const kind = $derived(kinds.find((name) => name === words[0]?.toLowerCase()));
   const choices = $derived((kind && workload?.choices?.[kind]) || []);
 
-  function choose(place: number, word: string) {
-    text = withWord(line, exampleOf(workload!, kind!, key, true), place, word);
+  function choose(wordIndex: number, word: string) {
+    text = withWord(line, exampleOf(workload!, kind!, key, true), wordIndex, word);
     field?.focus();
   }
 
@@ -56,10 +56,10 @@
     bind:value={text}
   />
   {#if text}<button class="primary">Send</button>{/if}
-  {#each choices as some, i (i)}
-    {#if some.length}
+  {#each choices as options, i (i)}
+    {#if options.length}
       <div role="group" aria-label="Choices for {kind}">
-        {#each some as word (word)}
+        {#each options as word (word)}
           <button
             type="button"
             class="small"

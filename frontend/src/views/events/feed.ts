@@ -46,11 +46,11 @@ export interface FeedEvent extends FeedLine {
 }
 
 /** Consecutive events are merged only if they are at most this many ticks apart. */
-const MAX_GAP = 5;
+const MAX_GAP_TICKS = 5;
 /** A line names at most this many peers. If there are more, it gives only their number. */
 const MAX_NAMED = 4;
 /** A repair is reported only if copies were missing for this many ticks. A shorter gap is a write in progress. */
-const MIN_REPAIR = 8;
+const MIN_REPAIR_TICKS = 8;
 
 const TONES: Record<Lane, FeedLine["tone"]> = {
   failure: "fault",
@@ -72,20 +72,21 @@ const FAULTS: ReadonlySet<MarkKind> = new Set([
 /** The user's actions, by their tick. */
 type OwnActions = ReadonlyMap<number, readonly ActionInfo[]>;
 
-function isOwnMark({ tick, kind, detail, injected }: Mark, own: OwnActions): boolean {
-  const actions = own.get(tick) ?? [];
+function isOwnMark({ tick, kind, detail, injected }: Mark, userActions: OwnActions): boolean {
+  const actions = userActions.get(tick) ?? [];
   if (kind === "fault-began") return actions.some(({ verb }) => verb === detail);
   if (kind === "fault-ended") return actions.some(({ verb }) => /^(HEAL|RESUME)/.test(verb));
   if (kind === "rejected") return actions.some(({ text }) => detail.endsWith(text));
   return injected;
 }
 
-function isOwnOperation({ started, kind, key }: OperationView, own: OwnActions): boolean {
+function isOwnOperation({ started, kind, key }: OperationView, userActions: OwnActions): boolean {
   // The key must be a whole word: the scenario may use a similar key in the same tick.
   const namesKey = (text: string) =>
     !key || [key, JSON.stringify(key)].some((word) => `${text} `.includes(` ${word} `));
-  const isIt = ({ is_fault, verb, text }: ActionInfo) => !is_fault && verb.toLowerCase() === kind && namesKey(text);
-  return own.get(started)?.some(isIt) ?? false;
+  const isSameOperation = ({ is_fault, verb, text }: ActionInfo) =>
+    !is_fault && verb.toLowerCase() === kind && namesKey(text);
+  return userActions.get(started)?.some(isSameOperation) ?? false;
 }
 
 type Wording = (peers: string, isOne: boolean, isInjected: boolean) => string;
@@ -102,15 +103,15 @@ const CROWDS: Partial<Record<MarkKind, Wording>> = {
 /** Return a short text for a mark of kind "wait", or "" if there is none. The page's headline has the full text. */
 function describeWait({ tick, detail }: Mark, properties: readonly PropertyChange[]): string {
   if (detail === "durability") return "Only crashed peers have a write";
-  const change = properties.find((one) => one.name === detail && one.tick === tick + 1);
+  const change = properties.find((candidate) => candidate.name === detail && candidate.tick === tick + 1);
   return change?.kind === "wait" ? `The store waits for ${namePeers(change.peers, MAX_NAMED)}` : "";
 }
 
-const withoutStop = (text: string): string => (text.endsWith(".") ? text.slice(0, -1) : text);
+const withoutFullStop = (text: string): string => (text.endsWith(".") ? text.slice(0, -1) : text);
 
-function ofMark(mark: Mark, properties: readonly PropertyChange[], own: OwnActions): FeedEvent {
+function eventOfMark(mark: Mark, properties: readonly PropertyChange[], userActions: OwnActions): FeedEvent {
   const { tick, lane, kind, detail, injected, count, peer, text, brief, why } = mark;
-  const [isFault, isOwn] = [FAULTS.has(kind), isOwnMark(mark, own)];
+  const [isFault, isOwn] = [FAULTS.has(kind), isOwnMark(mark, userActions)];
   // Texts from `Node.say` that differ only in their numbers count as the same kind, so that they can be merged.
   const variant = lane === "said" ? detail.replaceAll(/\d+/g, "#") : detail;
   const common = {
@@ -125,12 +126,12 @@ function ofMark(mark: Mark, properties: readonly PropertyChange[], own: OwnActio
   // A crash in the middle of a handler has that handler as its detail. It keeps its own sentence.
   const crowd = count > 1 || (kind === "crashed" && detail) ? undefined : CROWDS[kind];
   // The list of guarantees has the details of a violation, so a short text is enough here.
-  const dated =
+  const shortText =
     kind === "violated" ? `${capitalize(detail)} is violated` : kind === "wait" && describeWait(mark, properties);
   if (!crowd)
     return {
       ...common,
-      text: dated || withoutStop(brief || text),
+      text: shortText || withoutFullStop(brief || text),
       least: lane === "said" ? 6 : 3,
       many: (all) => `${all[0]!.text}, and ${all.length - 1} more like it`,
     };
@@ -179,7 +180,7 @@ export function ofOperation(operation: OperationView, { expected, wrong }: Judge
 }
 
 /** Yield an event for the tick in which all peers have joined, and one for each completed repair. */
-function* ofRecoveries(properties: readonly PropertyChange[]): Iterable<FeedEvent> {
+function* recoveryEvents(properties: readonly PropertyChange[]): Iterable<FeedEvent> {
   const event = (tick: number, text: string): FeedEvent => ({
     tick: tick - 1,
     text,
@@ -197,7 +198,7 @@ function* ofRecoveries(properties: readonly PropertyChange[]): Iterable<FeedEven
   let since: number | null = null;
   for (const { name, tick, standing, kind } of properties) {
     if (name !== "replicas") continue;
-    if (standing === "holds" && since !== null && tick - since >= MIN_REPAIR)
+    if (standing === "holds" && since !== null && tick - since >= MIN_REPAIR_TICKS)
       yield event(tick, tick < lostAt ? "The copies are repaired" : "The keys that were not lost are repaired");
     since = standing === "holds" || kind === "unchecked" ? null : (since ?? tick);
   }
@@ -211,21 +212,21 @@ export function feedEvents(
   judged: Judged,
   injected: readonly ActionInfo[] = [],
 ): FeedEvent[] {
-  const own = groupBy(injected, ({ tick }) => tick);
+  const userActions = groupBy(injected, ({ tick }) => tick);
   // If a peer calls `Node.say` in the tick in which its role changes, its text replaces our generic line.
   const speakers = new Set(marks.flatMap(({ lane, tick, peer }) => (lane === "said" ? `${tick} ${peer}` : [])));
-  const ofMarks = marks
+  const markEvents = marks
     .filter(
       ({ lane, tick, peer }) =>
         lane !== "operation" && lane !== "unserved" && !(lane === "role" && speakers.has(`${tick} ${peer}`)),
     )
-    .map((mark) => ofMark(mark, properties, own));
+    .map((mark) => eventOfMark(mark, properties, userActions));
   const ends = operations
     .filter(({ ended }) => ended !== null)
-    .map((one) => ofOperation(one, judged, isOwnOperation(one, own)));
+    .map((operation) => ofOperation(operation, judged, isOwnOperation(operation, userActions)));
   // Within a tick, sort operations with the same outcome together, so that they can share a line.
   ends.sort((a, b) => a.tick - b.tick || a.kind.localeCompare(b.kind));
-  return [...ofMarks, ...ends, ...ofRecoveries(properties)].sort((a, b) => a.tick - b.tick);
+  return [...markEvents, ...ends, ...recoveryEvents(properties)].sort((a, b) => a.tick - b.tick);
 }
 
 /**
@@ -240,7 +241,7 @@ export function feedLines(events: readonly FeedEvent[], count: number): FeedLine
   for (let i = count - 1; i >= 0; i--) {
     const event = events[i]!;
     const crowd = open.get(event.kind);
-    if (crowd && crowd.at(-1)!.tick - event.tick <= MAX_GAP) crowd.push(event);
+    if (crowd && crowd.at(-1)!.tick - event.tick <= MAX_GAP_TICKS) crowd.push(event);
     else open.set(event.kind, (crowds[crowds.length] = [event]));
   }
   const lineOf = (crowd: FeedEvent[]): FeedLine => ({
@@ -267,13 +268,17 @@ const MAX_RED = 4;
  * the newest line are selected even if they do not fit. The remaining space is filled in this order: the newest red
  * operation, the newest operation, other red lines, the newest operation without an answer, and then all other lines.
  */
-export function chooseLines(lines: readonly FeedLine[], room: number, sizeOf: (line: FeedLine) => number): FeedLine[] {
+export function chooseLines(
+  lines: readonly FeedLine[],
+  capacity: number,
+  sizeOf: (line: FeedLine) => number,
+): FeedLine[] {
   const chosen = new Set([
     ...lines.filter(({ isOwn }) => isOwn).slice(0, MAX_KEPT),
     ...lines.filter(({ isFault, isOwn }) => isFault && !isOwn).slice(0, MAX_KEPT),
     ...lines.slice(0, 1),
   ]);
-  let free = [...chosen].reduce((rest, line) => rest - sizeOf(line), room);
+  let free = [...chosen].reduce((rest, line) => rest - sizeOf(line), capacity);
   const newestOperation = (wanted?: FeedLine["tone"]) =>
     lines.find(({ operation, tone }) => operation && tone === (wanted ?? tone));
   const red = lines.filter(({ tone }) => tone === "bad").slice(0, MAX_RED);

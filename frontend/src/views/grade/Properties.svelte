@@ -58,7 +58,7 @@
 
   const isInHeadline = ({ text, brief }: PropertyRow) => [text, brief].includes(run.status[0]?.text ?? "");
 
-  function where({ standing, before, changedAt, deadline }: PropertyRow): string {
+  function describeDestination({ standing, before, changedAt, deadline }: PropertyRow): string {
     if (standing === "violated" || before) return `Go to its first violation, tick ${changedAt - 1}`;
     return deadline === null ? `Go to its last change, tick ${changedAt - 1}` : `Go to tick ${deadline}`;
   }
@@ -76,7 +76,7 @@
         text={textOf(row)}
         isNext={row === next}
         lines={compact ? 4 : 9}
-        title="{row.title}: {row.rule} {compact ? `${row.text} ` : ''}{where(row)}."
+        title="{row.title}: {row.rule} {compact ? `${row.text} ` : ''}{describeDestination(row)}."
         {compact}
         row={{ "data-property": row.name }}
         onclick={() => show(row)}

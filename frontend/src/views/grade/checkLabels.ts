@@ -2,14 +2,14 @@
 import type { Check } from "../../wire";
 
 /** Short names of the membership checks, by the part of the id after the scenario, such as `join` in `single.join`. */
-const OF_MEMBERSHIP: Readonly<Record<string, string>> = {
+const MEMBERSHIP_NAMES: Readonly<Record<string, string>> = {
   join: "All peers join",
   completeness: "Crashed peers are removed",
   accuracy: "No live peer is removed",
 };
 
 /** The text to append to "Read" or "Update", by the number of the step in the course's read and update tests. */
-const OF_STEPS: Readonly<Record<string, string>> = {
+const STEP_SUFFIXES: Readonly<Record<string, string>> = {
   "2": ", 1 replica down",
   "3.1": ", 2 down: must fail",
   "3.2": " after the repair",
@@ -21,7 +21,7 @@ const OF_STEPS: Readonly<Record<string, string>> = {
 export function shortNameOf({ id, title }: Check): string {
   const [, test = "", part = ""] = /^(\w+)\.(.*)$/.exec(id) ?? [];
   const verb = { read: "Read", update: "Update" }[test];
-  return (verb && OF_STEPS[part] ? verb + OF_STEPS[part] : OF_MEMBERSHIP[part]) ?? title;
+  return (verb && STEP_SUFFIXES[part] ? verb + STEP_SUFFIXES[part] : MEMBERSHIP_NAMES[part]) ?? title;
 }
 
 /**

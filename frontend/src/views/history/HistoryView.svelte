@@ -39,7 +39,7 @@
   const keys = $derived(consistency.answer?.keys ?? []);
   /** The key to show: the selected key, or else the key with the worst verdict. */
   const key = $derived(selected ?? keys[0]?.key ?? null);
-  const verdict = $derived(keys.find((one) => one.key === key) ?? null);
+  const verdict = $derived(keys.find((entry) => entry.key === key) ?? null);
   const operations = $derived(run.model.operations.filter((operation) => operation.key === key));
   const rows = $derived(operationsAt(operations, run.cursor));
   const isViolated = $derived(verdict !== null && verdict.standing === "violated" && verdict.since! < run.cursor);
@@ -59,10 +59,10 @@
     run.goToMark(operation.ended ?? operation.started);
   }
 
-  const choice = ({ key, operations, standing }: KeyVerdict): string =>
+  const optionText = ({ key, operations, standing }: KeyVerdict): string =>
     `${standing === "violated" ? "✕ " : ""}${key}: ${plural(operations, "operation")}${standing === "violated" ? ", contradicted" : ""}`;
 
-  const place = ({ transaction }: OperationView): string | number => {
+  const orderText = ({ transaction }: OperationView): string | number => {
     if (isViolated && verdict!.misplaced.includes(transaction)) return "contradicted";
     const at = verdict?.order.indexOf(transaction) ?? -1;
     return at < 0 ? "" : at + 1;
@@ -78,13 +78,17 @@
     { title: "Ended", kind: "number", text: ({ ended }) => ended ?? "" },
     { title: "Via peer", kind: "number", text: ({ coordinator }) => coordinator },
     { title: "Kind", text: ({ kind, operands = [] }) => [kind, ...operands].join(" ") },
-    { title: "Value", kind: "mono", text: (one) => (meaningOf(one).stores ? one.value : answerOf(one)) ?? "" },
+    {
+      title: "Value",
+      kind: "mono",
+      text: (operation) => (meaningOf(operation).stores ? operation.value : answerOf(operation)) ?? "",
+    },
     { title: "Outcome", text: outcomeText },
     {
       title: "Order",
       kind: "number",
-      text: place,
-      tone: (operation) => (place(operation) === "contradicted" ? "bad" : ""),
+      text: orderText,
+      tone: (operation) => (orderText(operation) === "contradicted" ? "bad" : ""),
     },
   ];
 </script>
@@ -109,7 +113,9 @@
     <div class="row top small">
       <select aria-label="Key" value={key} onchange={(event) => run.selectKey(event.currentTarget.value)}>
         {#if !verdict}<option value={key}>{key}</option>{/if}
-        {#each keys as one (one.key)}<option value={one.key}>{choice(one)}</option>{/each}
+        {#each keys as keyVerdict (keyVerdict.key)}<option value={keyVerdict.key}>
+            {optionText(keyVerdict)}
+          </option>{/each}
         {#if consistency.answer.more_keys}<option disabled>
             and {plural(consistency.answer.more_keys, "other key")}: enter one in the sidebar
           </option>{/if}

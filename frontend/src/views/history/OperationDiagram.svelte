@@ -57,8 +57,8 @@
   let frame: HTMLElement | undefined = $state();
   let scroller: HTMLElement | undefined = $state();
   let width = $state(0);
-  let names = $state(0);
-  let left = $state(0);
+  let namesWidth = $state(0);
+  let scrollLeft = $state(0);
   /** The index of the bar that the Tab key focuses. All bars share one tab stop. */
   let focused = $state(0);
   /** The bar whose tooltip is open, and the position of the tooltip. */
@@ -67,13 +67,13 @@
   // --- layout ---
 
   const em = $derived(scale.value);
-  const room = $derived(Math.max(100, width - names));
+  const visibleWidth = $derived(Math.max(100, width - namesWidth));
   const scene = $derived(
     layoutOperations(
       operations,
       verdict?.order ?? [],
       run.end,
-      room - 2 * PAD * em,
+      visibleWidth - 2 * PAD * em,
       zoom,
       em,
       verdict?.misplaced.toReversed(),
@@ -81,9 +81,9 @@
   );
   const bands = $derived(layoutBands(disturbances, scene.axis, run.end, em));
   const rows = $derived(scene.lanes.reduce((sum, lane) => sum + lane.rows, 0));
-  const fullWidth = $derived(Math.max(room, axisLength(scene.axis) + 2 * PAD * em));
-  const copy = $derived((TICKS + bands.rows * BAND + 4) * em);
-  const top = $derived(copy + COPY * em);
+  const fullWidth = $derived(Math.max(visibleWidth, axisLength(scene.axis) + 2 * PAD * em));
+  const copyRowTop = $derived((TICKS + bands.rows * BAND + 4) * em);
+  const top = $derived(copyRowTop + COPY * em);
   const row = $derived(ROW * em);
   const height = $derived(rows * row + 4 * em);
   const x = $derived((place: number) => PAD * em + place);
@@ -91,7 +91,9 @@
   const cursor = $derived(x(placeOf(scene.axis, run.cursor)));
 
   // Only draw bars in or near the visible part.
-  const isVisible = $derived((from: number, to = from) => to > left - room && from < left + 2 * room);
+  const isVisible = $derived(
+    (from: number, to = from) => to > scrollLeft - visibleWidth && from < scrollLeft + 2 * visibleWidth,
+  );
   const tabStop = $derived(Math.min(focused, scene.bars.length - 1));
   const bars = $derived(
     scene.bars
@@ -119,18 +121,18 @@
 
   // Scroll to keep the cursor visible. At the latest tick, show the contradicting operations instead, if there are any.
   $effect(() => {
-    if (!scroller || !names) return;
+    if (!scroller || !namesWidth) return;
     const start = Math.min(...scene.bars.filter(isWrong).map((bar) => bar.from));
     const [from, to] = run.inPast || !contradicting ? [cursor, cursor] : [x(start), x(contradicting.to)];
-    const [now, fits] = [scroller.scrollLeft, to - from < room - 2 * PAD];
-    if (from >= now + PAD && to <= now + room - PAD) return;
-    scroller.scrollLeft = fits && from < to ? (from + to - room) / 2 : to - 0.7 * room;
+    const [now, fits] = [scroller.scrollLeft, to - from < visibleWidth - 2 * PAD];
+    if (from >= now + PAD && to <= now + visibleWidth - PAD) return;
+    scroller.scrollLeft = fits && from < to ? (from + to - visibleWidth) / 2 : to - 0.7 * visibleWidth;
   });
 
   /** Return the area to shade for a fault: the lane of `peer`, or all lanes if `peer` is null. */
   function shadeOf(peer: number | null): { y: number; height: number } | null {
     if (peer === null) return { y: 0, height: rows * row };
-    const lane = scene.lanes.find((one) => one.peer === peer);
+    const lane = scene.lanes.find((candidate) => candidate.peer === peer);
     return lane ? { y: lane.row * row, height: lane.rows * row } : null;
   }
 
@@ -139,7 +141,8 @@
     return bar.open ? `M${b} ${y}H${a}v${BAR * em}H${b}` : `M${a} ${y}H${b}v${BAR * em}H${a}z`;
   }
 
-  const fitting = (text: string, room: number): string => truncate(text, Math.floor((room / em - 10) / LETTER));
+  const truncateToWidth = (text: string, pixels: number): string =>
+    truncate(text, Math.floor((pixels / em - 10) / LETTER));
 
   // --- pointer and keyboard ---
 
@@ -155,7 +158,7 @@
 
   function show(event: Event, bar: OperationBar) {
     const [box, at] = [frame!.getBoundingClientRect(), (event.currentTarget as Element).getBoundingClientRect()];
-    tooltip = { bar, x: Math.max(at.left - box.left, names), y: at.bottom - box.top };
+    tooltip = { bar, x: Math.max(at.left - box.left, namesWidth), y: at.bottom - box.top };
   }
 
   function seek(event: MouseEvent) {
@@ -175,9 +178,9 @@
     data-picture="history"
     bind:this={scroller}
     bind:clientWidth={width}
-    onscroll={({ currentTarget }) => (left = currentTarget.scrollLeft)}
+    onscroll={({ currentTarget }) => (scrollLeft = currentTarget.scrollLeft)}
   >
-    <div class="names small" bind:clientWidth={names}>
+    <div class="names small" bind:clientWidth={namesWidth}>
       {#each scene.lanes as { peer, rows } (peer)}
         <div style:height="{rows * row}px"><span data-picture-text>via peer {peer}</span></div>
       {/each}
@@ -230,7 +233,7 @@
                 d="M{x(to)} {y + (BAR / 2) * em}H{x(Math.max(to + 14 * em, bar.point))}"
               />{/if}
             <path class="box" d={boxOf(bar)} />
-            <text x={x(from) + 7 * em} y={y + 13.5 * em}>{fitting(text, to - from)}</text>
+            <text x={x(from) + 7 * em} y={y + 13.5 * em}>{truncateToWidth(text, to - from)}</text>
           </g>
         {/each}
       </g>
@@ -247,7 +250,7 @@
     <div class="corner small" style:height="{top}px">
       {#if !run.node?.workload}<span
           data-picture-text
-          style:top="{copy + 6 * em}px"
+          style:top="{copyRowTop + 6 * em}px"
           title="The value of one copy, in the order of the numbers"
         >
           one copy
@@ -263,7 +266,7 @@
         </text>
       {/each}
       {#each bands.shown as { disturbance, text, row, from, to }, i (i)}
-        {@const start = Math.max(x(from), Math.min(left, x(to) - 20 * em))}
+        {@const start = Math.max(x(from), Math.min(scrollLeft, x(to) - 20 * em))}
         {@const y = (TICKS + row * BAND) * em}
         <g class="band" style:color={iconColor(disturbance.does)}>
           <title>{disturbance.says}</title>
@@ -274,17 +277,19 @@
       {/each}
       {#each copyValuesShown as { value, from, to }, i (i)}
         {#if isVisible(from, to)}
-          {@const start = Math.max(from, Math.min(left, to))}
+          {@const start = Math.max(from, Math.min(scrollLeft, to))}
           <g class="held" class:absent={value === null}>
-            <rect x={x(from)} y={copy + 4 * em} width={Math.max(2, to - from)} height={BAR * em} />
-            <text x={x(start) + 6 * em} y={copy + 18 * em}>{fitting(value ?? "no such key", to - start)}</text>
+            <rect x={x(from)} y={copyRowTop + 4 * em} width={Math.max(2, to - from)} height={BAR * em} />
+            <text x={x(start) + 6 * em} y={copyRowTop + 18 * em}>
+              {truncateToWidth(value ?? "no such key", to - start)}
+            </text>
           </g>
         {/if}
       {/each}
       {#if contradicting}
         {@const middle = x((contradicting.from + contradicting.to) / 2)}
-        <path class="clash" d="M{middle} {copy + BAR * em}V{top}" />
-        <g class="unequal" transform="translate({middle} {copy + (BAR + 4) * em})">
+        <path class="clash" d="M{middle} {copyRowTop + BAR * em}V{top}" />
+        <g class="unequal" transform="translate({middle} {copyRowTop + (BAR + 4) * em})">
           <circle r={8 * em} /><text y={4.5 * em}>≠</text>
         </g>
       {/if}

@@ -6,8 +6,8 @@
   let { operations, broken, hasOrder }: { operations: readonly OperationView[]; broken: boolean; hasOrder: boolean } =
     $props();
 
-  const writes = $derived(operations.filter((one) => meaningOf(one).writes));
-  const open = $derived(operations.some(({ outcome }) => outcome === "timeout" || outcome === "lost"));
+  const writes = $derived(operations.filter((operation) => meaningOf(operation).writes));
+  const hasUnanswered = $derived(operations.some(({ outcome }) => outcome === "timeout" || outcome === "lost"));
 </script>
 
 <ul class="legend" aria-label="Legend">
@@ -16,7 +16,7 @@
   {#if writes.some(({ outcome }) => outcome === "failure")}<li>
       <i class="failure" aria-hidden="true"></i>failed, nothing written
     </li>{/if}
-  {#if open}<li><i class="open" aria-hidden="true"></i>no answer: may take effect later, or never</li>{/if}
+  {#if hasUnanswered}<li><i class="open" aria-hidden="true"></i>no answer: may take effect later, or never</li>{/if}
   {#if hasOrder}<li><b aria-hidden="true">1</b>order that explains all answers</li>{/if}
   {#if !operations[0]?.request}<li><i class="copy" aria-hidden="true"></i>value of one copy in that order</li>{/if}
   {#if broken}<li><b class="odd" aria-hidden="true">≠</b>contradiction</li>{/if}

@@ -34,7 +34,7 @@ const MAX_GAP_FACTOR = 2.5;
 export function layoutAxis(constraints: readonly AxisConstraint[], width: number, scale = 1): EdgeAxis {
   const edges = [...new Set(constraints.flatMap(({ from, to }) => [from, to]))].sort((a, b) => a - b);
   const ending = new Map<number, AxisConstraint[]>(edges.map((edge) => [edge, []]));
-  for (const one of constraints) ending.get(one.to)!.push(one);
+  for (const constraint of constraints) ending.get(constraint.to)!.push(constraint);
   const positionsFor = (share: number): number[] => {
     const places = new Map<number, number>();
     let [last, place] = [edges[0] ?? 0, 0];
@@ -145,20 +145,20 @@ export function layoutOperations(
   scale = 1,
   first: readonly number[] = [],
 ): OperationScene {
-  const some = operations.map((operation) => ({
+  const drafts = operations.map((operation) => ({
     operation,
     text: truncate(operationLabel(operation), MAX_LETTERS),
     until: operation.ended === null ? end : operation.ended + 1,
     open: operation.outcome !== "success" && operation.outcome !== "failure",
   }));
-  const constraints = some.map(({ operation, text, until }) => {
+  const constraints = drafts.map(({ operation, text, until }) => {
     const room = scale * Math.max(MIN_BAR, zoom * (LABEL_PADDING + LETTER * text.length));
     return { from: operation.started, to: until, room };
   });
   const axis = layoutAxis([...constraints, { from: end, to: end, room: 0 }], width, scale * Math.min(1, zoom));
-  const shapes = some.map(({ until, ...one }) => ({
-    ...one,
-    from: placeOf(axis, one.operation.started),
+  const shapes = drafts.map(({ until, ...draft }) => ({
+    ...draft,
+    from: placeOf(axis, draft.operation.started),
     to: placeOf(axis, until),
   }));
   const known = new Map(shapes.map((shape) => [shape.operation.transaction, shape]));
@@ -322,12 +322,12 @@ export function layoutBands(disturbances: readonly Disturbance[], axis: EdgeAxis
     const { says, title, since, until } = disturbance;
     const [from, to] = [placeOf(axis, since), placeOf(axis, until ?? end)];
     if (to <= from) continue;
-    const roomFor = (text: string) => scale * (BAND_ICON + LETTER * text.length);
-    const text = roomFor(says) <= to - from ? says : title;
+    const labelWidth = (text: string) => scale * (BAND_ICON + LETTER * text.length);
+    const text = labelWidth(says) <= to - from ? says : title;
     const free = ends.findIndex((last) => last <= from);
     const row = free < 0 ? ends.length : free;
     if (row < MAX_BAND_ROWS) {
-      ends[row] = Math.max(to, from + roomFor(text));
+      ends[row] = Math.max(to, from + labelWidth(text));
       shown.push({ disturbance, text, row, from, to });
     } else more++;
   }

@@ -37,6 +37,9 @@
     onchoose: (observer: number, member: number) => void;
   } = $props();
 
+  /** The highest heartbeat age that a snapshot reports, in ticks. Older heartbeats have this age too. */
+  const MAX_AGE = 254;
+
   let width = $state(0);
   let height = $state(0);
   let canvas: HTMLCanvasElement | undefined = $state();
@@ -55,8 +58,8 @@
   const size = $derived(side / n);
   const left = $derived(Math.max(margin, (width - side + margin) / 2));
   const every = $derived.by(() => {
-    const room = (run.size > 99 ? 40 : n > 10 ? 20 : 14) * scale.value;
-    return [1, 2, 5, 10, 20, 50, 100, 200, 500].find((step) => step * size >= room) ?? 1000;
+    const labelSpacing = (run.size > 99 ? 40 : n > 10 ? 20 : 14) * scale.value;
+    return [1, 2, 5, 10, 20, 50, 100, 200, 500].find((step) => step * size >= labelSpacing) ?? 1000;
   });
   // These are separate derived values, so that the image is redrawn only when they change and not in every frame.
   const ages = $derived(agesOf(shown));
@@ -100,7 +103,7 @@
     return observer === member ? "" : ageText(ageOf(shown, observer, member));
   };
   const ageText = (age: number) =>
-    listedOnly ? (age === NOT_LISTED ? "" : "•") : age === NOT_LISTED ? "·" : age === 254 ? "254+" : String(age);
+    listedOnly ? (age === NOT_LISTED ? "" : "•") : age === NOT_LISTED ? "·" : age === MAX_AGE ? "254+" : String(age);
   const zone = (row: number, column: number) =>
     zoneOf(ageOf(shown, order[row]!, order[column]!), row === column, run.info!.t_fail, cleanup);
 

@@ -33,9 +33,9 @@
   const id = $props.id();
 
   const side = $derived(size * order.length);
-  const at = (peer: number) => order.indexOf(peer) * size;
+  const offsetOf = (peer: number) => order.indexOf(peer) * size;
   const crashed = $derived(order.filter((peer) => shown.peers[peer - 1]!.state === "failed"));
-  const ghosts = $derived(
+  const staleEntries = $derived(
     crashed.flatMap((member) =>
       order
         .filter((observer) => observer !== member && ageOf(shown, observer, member) !== NOT_LISTED)
@@ -46,9 +46,9 @@
   const bow = $derived.by(() => {
     const { source, target, member } = highlights?.carrier ?? {};
     if (!source || !target || !member) return null;
-    const direction = at(member) < side / 3 ? 1 : -1;
-    const x = at(member) + size * (0.5 + 0.38 * direction);
-    const [from, to] = [at(source) + size / 2, at(target) + size / 2];
+    const direction = offsetOf(member) < side / 3 ? 1 : -1;
+    const x = offsetOf(member) + size * (0.5 + 0.38 * direction);
+    const [from, to] = [offsetOf(source) + size / 2, offsetOf(target) + size / 2];
     const out = x + direction * size * 0.45;
     const path = `M${x} ${from}C${out} ${from} ${out} ${to} ${x} ${to}`;
     return { path, direction, x, to };
@@ -59,25 +59,25 @@
   <pattern {id} width="9" height="9" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
     <path class="stripe" d="M1 0V9" />
   </pattern>
-  {#each ghosts as { observer, member } (`${observer} ${member}`)}
+  {#each staleEntries as { observer, member } (`${observer} ${member}`)}
     <rect
       class="ghost"
       data-ghost="{observer} {member}"
-      x={at(member) + 2}
-      y={at(observer) + 2}
+      x={offsetOf(member) + 2}
+      y={offsetOf(observer) + 2}
       width={Math.max(1, size - 3)}
       height={Math.max(1, size - 3)}
       fill="url(#{id})"
     />
   {/each}
   {#each size >= 17 ? crashed : [] as peer (peer)}
-    <text class="crashed" x="6" y={at(peer) + size / 2} dy="0.36em">peer {peer} has crashed</text>
+    <text class="crashed" x="6" y={offsetOf(peer) + size / 2} dy="0.36em">peer {peer} has crashed</text>
   {/each}
   {#each highlights?.members.filter((peer) => order.includes(peer)) ?? [] as peer (peer)}
-    <rect class="outline" data-column={peer} x={at(peer)} width={size} height={side} />
+    <rect class="outline" data-column={peer} x={offsetOf(peer)} width={size} height={side} />
   {/each}
   {#if highlights?.observer && order.includes(highlights.observer)}
-    <rect class="outline" data-row={highlights.observer} y={at(highlights.observer)} width={side} height={size} />
+    <rect class="outline" data-row={highlights.observer} y={offsetOf(highlights.observer)} width={side} height={size} />
   {/if}
   {#if bow}
     <g data-bow>

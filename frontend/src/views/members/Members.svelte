@@ -37,7 +37,9 @@
   const hasMarks = $derived(run.size <= MAX_PEERS);
   // A large group can have a million ages. Instead of scanning them for one legend entry, we always show that entry.
   const hasOverdue = $derived(!hasMarks || agesOf(shown)?.some((age) => age > cleanup && age !== NOT_LISTED));
-  const hasGhosts = $derived(hasMarks && shown.peers.some(({ state, known_by }) => state === "failed" && known_by));
+  const hasStaleEntries = $derived(
+    hasMarks && shown.peers.some(({ state, known_by }) => state === "failed" && known_by),
+  );
 
   function describeListing(number: number): string {
     const peer = shown.peers[number - 1];
@@ -61,7 +63,7 @@
     ...order.slice(0, MAX_PEERS).map((member): Column<number> => ({
       title: String(member),
       kind: "number",
-      text: (observer) => words(observer, member),
+      text: (observer) => cellText(observer, member),
     })),
   ]);
 
@@ -72,7 +74,7 @@
     else run.selectPeer(member);
   }
 
-  function words(observer: number, member: number): string {
+  function cellText(observer: number, member: number): string {
     const age = ageOf(shown, observer, member);
     const zone = zoneOf(age, observer === member, limits.t_fail, cleanup);
     if (zone === "self") return "–";
@@ -148,7 +150,7 @@
           ? `, or removed after T_cleanup = ${cleanup}`
           : ""}
       </span>
-      {#if hasGhosts}<span><i class="ghost"></i>listed, but crashed</span>{/if}
+      {#if hasStaleEntries}<span><i class="ghost"></i>listed, but crashed</span>{/if}
       {#if block > 1}<span>Each cell shows the oldest heartbeat of {block} × {block} peers.</span>{/if}
     </div>
   </div>

@@ -60,7 +60,7 @@ export function matrixPixels(
   selves = true,
 ): Uint8ClampedArray<ArrayBuffer> {
   // The high byte is the severity and the low byte is the age, so that the largest value is the worst cell.
-  const ranks = Uint16Array.from({ length: 256 }, (_, age) => rank(age, tFail, tCleanup) * 256 + age);
+  const ranks = Uint16Array.from({ length: 256 }, (_, age) => severityOf(age, tFail, tCleanup) * 256 + age);
   const worst = worstCells(ages, order, ranks, side, selves);
   const table = Uint32Array.from({ length: 256 }, (_, age) => pixel(cellColor(age, false, tFail, tCleanup, colors)));
   const self = pixel(colors.self);
@@ -69,7 +69,7 @@ export function matrixPixels(
   return new Uint8ClampedArray(pixels.buffer);
 }
 
-function rank(age: number, tFail: number, tCleanup: number): number {
+function severityOf(age: number, tFail: number, tCleanup: number): number {
   const order: Zone[] = ["trusted", "unlisted", "suspected", "overdue"];
   return order.indexOf(zoneOf(age, false, tFail, tCleanup));
 }

@@ -116,22 +116,22 @@
     });
   });
 
-  const place = (event: PointerEvent | WheelEvent) => {
+  const positionOf = (event: PointerEvent | WheelEvent) => {
     const box = (event.currentTarget as Element).getBoundingClientRect();
     return { x: event.clientX - box.left, y: event.clientY - box.top };
   };
 
   const tickUnder = (x: number) => span.first + ((x - axis.left) / axis.width) * rangeLength(span);
 
-  function down(event: PointerEvent) {
+  function onPointerDown(event: PointerEvent) {
     if (event.button) return;
     pressed.set(event.pointerId, event.clientX);
     moved = pressed.size > 1;
     (event.currentTarget as Element).setPointerCapture(event.pointerId);
   }
 
-  function move(event: PointerEvent) {
-    pointer = place(event);
+  function onPointerMove(event: PointerEvent) {
+    pointer = positionOf(event);
     const from = pressed.get(event.pointerId);
     const by = event.clientX - (from ?? 0);
     if (from === undefined || (!moved && Math.abs(by) < 4)) return;
@@ -145,17 +145,17 @@
     moved = true;
   }
 
-  function up(event: PointerEvent) {
+  function onPointerUp(event: PointerEvent) {
     pressed.delete(event.pointerId);
     if (moved) return;
-    const at = place(event);
+    const at = positionOf(event);
     const found = hitAt(scene, at.x, at.y, reach);
     if (found?.question) follow(found);
-    else if (at.x < axis.left) pick(at.y);
+    else if (at.x < axis.left) selectPeerAt(at.y);
     else run.goToMark(Math.max(0, tickAt(axis, at.x)));
   }
 
-  function pick(y: number) {
+  function selectPeerAt(y: number) {
     const row = rowAt(lanes, y);
     if (row !== null && lanes.block === 1) run.selectPeer(peersAt(lanes, row)[0]);
   }
@@ -166,15 +166,15 @@
   }
 
   /** Zoom or pan on a wheel event. The amount is proportional, because touchpads send many small steps. */
-  function wheel(event: WheelEvent) {
+  function onWheel(event: WheelEvent) {
     const lines = event.deltaMode ? 16 : 1;
     const [across, along] = [event.deltaX * lines, event.deltaY * lines];
     // On a scrollable page, the wheel without Ctrl scrolls the page.
-    const free = document.documentElement.scrollHeight <= innerHeight;
+    const pageFitsWindow = document.documentElement.scrollHeight <= innerHeight;
     if (event.shiftKey || Math.abs(across) > Math.abs(along))
       onpan(((across || along) / axis.width) * rangeLength(span));
-    else if (event.ctrlKey || free)
-      onzoom(Math.exp(Math.max(-50, Math.min(50, along)) / 100), tickUnder(place(event).x));
+    else if (event.ctrlKey || pageFitsWindow)
+      onzoom(Math.exp(Math.max(-50, Math.min(50, along)) / 100), tickUnder(positionOf(event).x));
     else return;
     event.preventDefault();
   }
@@ -195,8 +195,8 @@
   }
 
   const listen = (element: HTMLElement) => {
-    element.addEventListener("wheel", wheel, { passive: false });
-    return () => element.removeEventListener("wheel", wheel);
+    element.addEventListener("wheel", onWheel, { passive: false });
+    return () => element.removeEventListener("wheel", onWheel);
   };
   const tipAt = $derived.by(() => {
     if (pointed) return pointer;
@@ -213,9 +213,9 @@
   aria-describedby="message-description"
   bind:clientWidth={width}
   bind:clientHeight={height}
-  onpointerdown={down}
-  onpointermove={move}
-  onpointerup={up}
+  onpointerdown={onPointerDown}
+  onpointermove={onPointerMove}
+  onpointerup={onPointerUp}
   onpointercancel={(event) => pressed.delete(event.pointerId)}
   onpointerleave={() => (pointer = null)}
   onkeydown={onKey}

@@ -1,6 +1,6 @@
 <script lang="ts">
   /** The legend of the message diagram. Its entries depend on the filter and on the messages that are shown. */
-  import { fateOf, isCopy, isGossip, roleNames, roleOf } from "../../run/messages";
+  import { fateOf, HELD, isCopy, isGossip, roleNames, roleOf } from "../../run/messages";
   import { conceptsOf } from "../../run/node";
   import type { MessageWindow, NodeInfo } from "../../wire";
   import { STYLES } from "./messageCanvas";
@@ -15,7 +15,7 @@
 
   const seen = $derived(new Set(messages?.kinds.map((kind, i) => roleOf(kind, node, isGossip(messages.ids[i]!)))));
   const fates = $derived(new Set(messages?.fates.map((fate, i) => fateOf(fate, messages.arrivals[i]!))));
-  const late = $derived(messages?.fates.includes(3) ?? false);
+  const late = $derived(messages?.fates.includes(HELD) ?? false);
   const copies = $derived(messages?.ids.some(isCopy) ?? false);
   /** Whether to assume that the node sends every kind of message it declares. We do so only for code we can inspect. */
   const sendsAll = $derived(node?.shows_variables ?? true);

@@ -2,7 +2,7 @@
   /** Shows the messages as a table, or as a space-time diagram with one lane per peer and time running to the right. */
   import { onDestroy, untrack } from "svelte";
   import { LatestQuery } from "../../run/latestQuery.svelte";
-  import { hasTwoLayers, isCopy, sentIn } from "../../run/messages";
+  import { CUT, hasTwoLayers, isCopy, LOST, sentIn } from "../../run/messages";
   import type { Run } from "../../run/run.svelte";
   import { scale } from "../../ui/theme.svelte";
   import Table, { type Column } from "../../ui/Table.svelte";
@@ -59,10 +59,12 @@
 
   // The visible ticks follow the cursor. But while an explanation is open, a live run must not scroll it out of view.
   $effect(() => {
-    const [cursor, room, all] = [run.cursor, defaultTicks, ticks];
+    const [cursor, visibleTicks, totalTicks] = [run.cursor, defaultTicks, ticks];
     const isExplaining = run.why.answer !== null && !run.inPast;
     if (!width || isExplaining) return;
-    untrack(() => (span = span ? rangeShowing(span, cursor - 1, all) : rangeAround(cursor, room, all)));
+    untrack(
+      () => (span = span ? rangeShowing(span, cursor - 1, totalTicks) : rangeAround(cursor, visibleTicks, totalTicks)),
+    );
   });
   // When an explanation arrives, scroll to the ticks of its steps.
   $effect(() => {
@@ -75,17 +77,18 @@
   });
 
   const changeSpan = (change: (span: TickRange) => TickRange) => (span = span && change(span));
-  const zoom = (factor: number, at?: number) => changeSpan((s) => zoomed(s, factor, at ?? middle(s), ticks));
-  const pan = (by: number) => changeSpan((s) => moved(s, by, ticks));
-  const panHalf = (way: 1 | -1) => span && pan(way * Math.max(1, Math.round(rangeLength(span) / 2)));
+  const zoom = (factor: number, at?: number) =>
+    changeSpan((range) => zoomed(range, factor, at ?? zoomCenter(range), ticks));
+  const pan = (by: number) => changeSpan((range) => moved(range, by, ticks));
+  const panHalf = (direction: 1 | -1) => span && pan(direction * Math.max(1, Math.round(rangeLength(span) / 2)));
   /** Return the tick that stays in place when zooming: the cursor if it is visible, or else the middle of the range. */
-  const middle = (s: TickRange) =>
-    run.cursor > s.first && run.cursor < s.until ? run.cursor : (s.first + s.until) / 2;
+  const zoomCenter = (range: TickRange) =>
+    run.cursor > range.first && run.cursor < range.until ? run.cursor : (range.first + range.until) / 2;
 
   const hasGossip = $derived(!run.node || hasTwoLayers(run.node));
   const messages = $derived(query.answer);
   const intervals = $derived([...downIntervals(run.marks), ...paceIntervals(run.info!)]);
-  const nearest = $derived.by(() => {
+  const nearestOperationTick = $derived.by(() => {
     if (!span || show === "membership") return null;
     const known = run.model.operations.map((operation) => operation.started);
     return known.findLast((tick) => tick < run.cursor) ?? known[0] ?? null;
@@ -98,14 +101,14 @@
     messages?.ids.flatMap((id, i) => (inView && inView[0] <= sentIn(id) && sentIn(id) <= inView[1] ? i : [])) ?? [],
   );
   const keysOf = (i: number) => messages!.keys[i]!.join(", ") + (messages!.more_keys[i] ? ", …" : "");
-  const follow: Column<number> = {
+  const whyColumn: Column<number> = {
     title: "Explanation",
     hiddenTitle: true,
     text: () => "Why?",
     label: (i) => `Why? Message ${messages!.ids[i]}`,
     open: (i) => run.askWhy(whyMessage(messages!.ids[i]!)),
   };
-  const OF_CLIENTS: Column<number>[] = [
+  const CLIENT_COLUMNS: Column<number>[] = [
     { title: "Key", kind: "mono", text: keysOf },
     { title: "Transaction", kind: "number", text: (i) => messages!.transactions[i] || "" },
   ];
@@ -117,10 +120,10 @@
     {
       title: "Fate",
       text: (i) => describeFate(messages!, i, intervals),
-      tone: (i) => (messages!.fates[i] === 1 || messages!.fates[i] === 2 ? "bad" : ""),
+      tone: (i) => (messages!.fates[i] === LOST || messages!.fates[i] === CUT ? "bad" : ""),
     },
-    ...(run.has.clients ? OF_CLIENTS : []),
-    ...(run.source.offline ? [] : [follow]),
+    ...(run.has.clients ? CLIENT_COLUMNS : []),
+    ...(run.source.offline ? [] : [whyColumn]),
   ]);
 </script>
 
@@ -207,8 +210,10 @@
                 : "There are no such messages"}
             in these ticks.
           </p>
-          {#if nearest !== null}
-            <button onclick={() => run.goToMark(nearest)}>Go to the operation of tick {nearest}</button>
+          {#if nearestOperationTick !== null}
+            <button onclick={() => run.goToMark(nearestOperationTick)}>
+              Go to the operation of tick {nearestOperationTick}
+            </button>
           {/if}
           {#if show !== (run.node ? showOptions(run.node)[0]![0] : "store") || isNarrow(filter)}
             <button onclick={() => (run.focus.messages = null)}>Clear the filter</button>

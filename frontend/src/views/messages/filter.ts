@@ -28,15 +28,15 @@ const SHOW_OPTIONS: readonly (readonly [string, string])[] = [
 ];
 
 /** The prefix in `show` for a message kind of a user's node. It avoids a clash with a kind named `all` or `store`. */
-const OWN = "on_";
+const NODE_KIND_PREFIX = "on_";
 /** The prefix in `show` for a kind of membership message of a user's node. */
-const GOSSIP = "gossip_";
+const GOSSIP_KIND_PREFIX = "gossip_";
 
 /** Return the choices for `Filter.show` as pairs of value and label. `node` is null for the built-in store. */
 export function showOptions(node: NodeInfo | null): typeof SHOW_OPTIONS {
   if (!node) return SHOW_OPTIONS;
-  const kinds = node.messages.map((kind) => [OWN + kind, `Only ${kind}`] as const);
-  const gossip = node.gossip.map((kind) => [GOSSIP + kind, `Only ${kind}`] as const);
+  const kinds = node.messages.map((kind) => [NODE_KIND_PREFIX + kind, `Only ${kind}`] as const);
+  const gossip = node.gossip.map((kind) => [GOSSIP_KIND_PREFIX + kind, `Only ${kind}`] as const);
   if (onlyGossips(node)) return [["all", "All messages"], ...gossip];
   if (!hasTwoLayers(node)) return [["store", "All messages"], ...kinds];
   return [
@@ -103,19 +103,19 @@ function decode(text: string): string {
  * @param computedTicks The number of ticks computed so far. The query does not go beyond them.
  * @param limit The maximum number of messages to return.
  */
-export function queryOf(filter: Filter, span: TickRange, peers: number, live: number, limit: number): string {
+export function queryOf(filter: Filter, span: TickRange, peers: number, computedTicks: number, limit: number): string {
   const show = showOf(filter, peers);
   const search = new URLSearchParams();
-  const reached = (tick: number) => String(Math.max(0, Math.min(live, tick)));
-  search.set("from", reached(Math.floor(span.first) - 1));
-  search.set("to", reached(Math.ceil(span.until)));
+  const clampTick = (tick: number) => String(Math.max(0, Math.min(computedTicks, tick)));
+  search.set("from", clampTick(Math.floor(span.first) - 1));
+  search.set("to", clampTick(Math.ceil(span.until)));
   if (show === "store" || show === "membership") search.set("layer", show);
-  else if (show.startsWith(OWN)) {
+  else if (show.startsWith(NODE_KIND_PREFIX)) {
     search.set("layer", "store");
-    search.set("kind", show.slice(OWN.length));
-  } else if (show.startsWith(GOSSIP)) {
+    search.set("kind", show.slice(NODE_KIND_PREFIX.length));
+  } else if (show.startsWith(GOSSIP_KIND_PREFIX)) {
     search.set("layer", "membership");
-    search.set("kind", show.slice(GOSSIP.length));
+    search.set("kind", show.slice(GOSSIP_KIND_PREFIX.length));
   } else if (show !== "all") search.set("kind", show);
   if (filter.peer !== null) search.set("peer", String(filter.peer));
   if (filter.key) search.set("key", filter.key);

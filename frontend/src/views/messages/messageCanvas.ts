@@ -338,14 +338,14 @@ function paintCells(pen: Pen, context: DrawingContext, cells: readonly Cell[]): 
   const share = (count: number, most: number) => Math.log1p(count) / Math.log1p(Math.max(1, most));
   const gossip = Math.max(...cells.map((cell) => cell.gossip));
   const store = Math.max(...cells.map((cell) => cell.sent - cell.gossip));
-  const fill = (cell: Cell, color: string, alpha: number, deep = lanes.pitch - 2) => {
+  const fill = (cell: Cell, color: string, alpha: number, cellHeight = lanes.pitch - 2) => {
     pen.globalAlpha = alpha;
     pen.fillStyle = color;
     pen.fillRect(
       edgeOf(axis, cell.tick),
-      lanes.top + (cell.row + 1) * lanes.pitch - 1 - deep,
+      lanes.top + (cell.row + 1) * lanes.pitch - 1 - cellHeight,
       columnOf(axis) + 0.5,
-      deep,
+      cellHeight,
     );
   };
   clipped(pen, context, () => {
@@ -385,7 +385,7 @@ function paintOperations(
   explained: number | null,
 ): void {
   const { lanes, colors, scale } = context;
-  const tall = Math.max(3 * scale, Math.min(6 * scale, lanes.pitch / 4));
+  const barHeight = Math.max(3 * scale, Math.min(6 * scale, lanes.pitch / 4));
   clipped(pen, context, () => {
     pen.font = font(context, 13, 600);
     const labels = [];
@@ -396,13 +396,25 @@ function paintOperations(
         operation.outcome === null || judgement === "expected" ? colors.quiet : bad ? colors.failed : colors.alive;
       pen.fillStyle = color;
       pen.beginPath();
-      pen.roundRect(x1 - tall / 2, y - tall / 2, Math.max(tall, x2 - x1 + tall), tall, tall / 2);
+      pen.roundRect(
+        x1 - barHeight / 2,
+        y - barHeight / 2,
+        Math.max(barHeight, x2 - x1 + barHeight),
+        barHeight,
+        barHeight / 2,
+      );
       pen.fill();
       if (operation.transaction === explained) {
         pen.strokeStyle = colors.accent;
         pen.lineWidth = 2 * scale;
         pen.beginPath();
-        pen.roundRect(x1 - tall, y - tall, Math.max(tall, x2 - x1) + 2 * tall, 2 * tall, tall);
+        pen.roundRect(
+          x1 - barHeight,
+          y - barHeight,
+          Math.max(barHeight, x2 - x1) + 2 * barHeight,
+          2 * barHeight,
+          barHeight,
+        );
         pen.stroke();
       }
       if (bad && x2 - x1 > 8) cross(pen, x2, y, 4.5 * scale, color, 2.25 * scale);
@@ -420,7 +432,7 @@ function paintOperations(
     for (const { text, x, y, color, alpha, isBelow } of placeBarLabels(labels, lanes.pitch >= 40 * scale)) {
       pen.globalAlpha = alpha;
       pen.textBaseline = isBelow ? "top" : "bottom";
-      label(pen, text, x, y + (isBelow ? 3 * scale + tall / 2 : -scale - tall / 2), color, colors.surface);
+      label(pen, text, x, y + (isBelow ? 3 * scale + barHeight / 2 : -scale - barHeight / 2), color, colors.surface);
     }
     pen.globalAlpha = 1;
   });
@@ -436,19 +448,19 @@ function paintLines(
   faded: boolean,
   bold = false,
 ): void {
-  const crowd = Math.max(0.3, Math.min(1, 500 / Math.max(1, lines.length)));
+  const gossipOpacity = Math.max(0.3, Math.min(1, 500 / Math.max(1, lines.length)));
   clipped(pen, context, () => {
     for (const role of ROLES)
       for (const fate of FATES)
         for (const late of [false, true])
           for (const copy of [false, true]) {
-            const some = lines.filter(
-              (l) => l.role === role && l.fate === fate && l.isLate === late && l.isDuplicate === copy,
+            const sameStyle = lines.filter(
+              (line) => line.role === role && line.fate === fate && line.isLate === late && line.isDuplicate === copy,
             );
-            if (!some.length) continue;
-            pen.globalAlpha = faded ? 0.14 : bold ? 1 : STYLES[role].alpha * (role === "gossip" ? crowd : 1);
-            stroke(pen, context, some, role, late, (copy ? 0.5 : 1) * (bold ? (role === "gossip" ? 3 : 1.6) : 1));
-            if (!faded) finish(pen, context, some, role, fate);
+            if (!sameStyle.length) continue;
+            pen.globalAlpha = faded ? 0.14 : bold ? 1 : STYLES[role].alpha * (role === "gossip" ? gossipOpacity : 1);
+            stroke(pen, context, sameStyle, role, late, (copy ? 0.5 : 1) * (bold ? (role === "gossip" ? 3 : 1.6) : 1));
+            if (!faded) paintLineEnds(pen, context, sameStyle, role, fate);
           }
     pen.globalAlpha = 1;
   });
@@ -478,7 +490,7 @@ function trace(pen: Pen, { x1, y1, x2, y2 }: MessageLine): void {
   else pen.lineTo(x2, y2);
 }
 
-function finish(
+function paintLineEnds(
   pen: Pen,
   { colors, scale }: DrawingContext,
   lines: readonly MessageLine[],
@@ -620,14 +632,14 @@ function badge(
   chosen: boolean,
 ): void {
   const { colors, scale } = context;
-  const some = numbers.slice(0, numbers.length > 3 ? 2 : 3).map((i) => i + 1);
-  const text = some.join(" ") + (numbers.length > some.length ? " …" : "");
+  const shown = numbers.slice(0, numbers.length > 3 ? 2 : 3).map((i) => i + 1);
+  const text = shown.join(" ") + (numbers.length > shown.length ? " …" : "");
   pen.font = font(context, 13, 700);
-  const high = 15 * scale;
-  const wide = Math.max(high, pen.measureText(text).width + 8 * scale);
-  const color = inkOf(part, colors);
+  const badgeHeight = 15 * scale;
+  const badgeWidth = Math.max(badgeHeight, pen.measureText(text).width + 8 * scale);
+  const color = badgeColor(part, colors);
   pen.beginPath();
-  pen.roundRect(x - wide / 2, y - high / 2, wide, high, high / 2);
+  pen.roundRect(x - badgeWidth / 2, y - badgeHeight / 2, badgeWidth, badgeHeight, badgeHeight / 2);
   pen.fillStyle = part === "root" || chosen ? color : colors.surface;
   pen.fill();
   pen.strokeStyle = color;
@@ -639,4 +651,4 @@ function badge(
   pen.fillText(text, x, y + 0.5 * scale);
 }
 
-const inkOf = (part: string, colors: CanvasColors): string => (part === "root" ? colors.failed : colors.text);
+const badgeColor = (part: string, colors: CanvasColors): string => (part === "root" ? colors.failed : colors.text);

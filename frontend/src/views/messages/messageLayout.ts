@@ -58,11 +58,16 @@ export function rangeShowing(span: TickRange, tick: number, ticks: number): Tick
  *
  * If the wanted ticks are too far apart, the range contains the latest of them.
  */
-export function rangeContaining(some: readonly number[], least: number, most: number, ticks: number): TickRange {
-  const last = Math.max(...some) + 2;
-  const first = Math.max(Math.min(...some) - 1, last - most);
-  const room = Math.max(0, least - (last - first)) / 2;
-  return within({ first: first - room, until: last + room }, ticks);
+export function rangeContaining(
+  wanted: readonly number[],
+  minLength: number,
+  maxLength: number,
+  ticks: number,
+): TickRange {
+  const last = Math.max(...wanted) + 2;
+  const first = Math.max(Math.min(...wanted) - 1, last - maxLength);
+  const padding = Math.max(0, minLength - (last - first)) / 2;
+  return within({ first: first - padding, until: last + padding }, ticks);
 }
 
 /**
@@ -86,8 +91,8 @@ export const middleOf = (axis: Axis, tick: number): number => edgeOf(axis, tick 
 export const tickAt = (axis: Axis, x: number): number => Math.floor(axis.span.first + (x - axis.left) / columnOf(axis));
 
 /** Return the round tick numbers to label on the axis, at least `minDistance` pixels apart. */
-export const labelledTicks = (axis: Axis, room: number): number[] =>
-  roundNumbers(axis.span.first, axis.span.until - 1e-9, room / columnOf(axis));
+export const labelledTicks = (axis: Axis, minDistance: number): number[] =>
+  roundNumbers(axis.span.first, axis.span.until - 1e-9, minDistance / columnOf(axis));
 
 // --- space: one lane per peer, or bands of several peers ---
 
@@ -124,17 +129,20 @@ export function layoutLanes(
   order: readonly number[],
   concerned: ReadonlySet<number>,
   top: number,
-  room: number,
+  maxHeight: number,
   scale = 1,
-  few = false,
+  isFiltered = false,
 ): LaneLayout {
-  const most = Math.max(1, Math.floor(room / ((few ? MIN_FILTERED_PITCH : MIN_PITCH) * scale)));
-  const some = order.length > most && concerned.size > 0 ? order.filter((peer) => concerned.has(peer)) : order;
+  const maxLanes = Math.max(1, Math.floor(maxHeight / ((isFiltered ? MIN_FILTERED_PITCH : MIN_PITCH) * scale)));
+  const candidates =
+    order.length > maxLanes && concerned.size > 0 ? order.filter((peer) => concerned.has(peer)) : order;
   const block =
-    some.length <= most ? 1 : Math.ceil(order.length / Math.max(1, Math.floor(room / (BAND_PITCH * scale))));
-  const peers = block > 1 ? order : some;
+    candidates.length <= maxLanes
+      ? 1
+      : Math.ceil(order.length / Math.max(1, Math.floor(maxHeight / (BAND_PITCH * scale))));
+  const peers = block > 1 ? order : candidates;
   const rows = Math.ceil(peers.length / block);
-  const pitch = Math.min(MAX_PITCH * scale, room / Math.max(1, rows));
+  const pitch = Math.min(MAX_PITCH * scale, maxHeight / Math.max(1, rows));
   const places = new Map(peers.map((peer, i) => [peer, Math.floor(i / block)]));
   return { top, height: pitch * rows, pitch, block, peers, places };
 }
@@ -155,8 +163,8 @@ export function rowAt(lanes: LaneLayout, y: number): number | null {
 
 /** Return the first and the last peer of a row. */
 export function peersAt(lanes: LaneLayout, row: number): readonly [number, number] {
-  const some = lanes.peers.slice(row * lanes.block, (row + 1) * lanes.block);
-  return [some[0]!, some.at(-1)!];
+  const peers = lanes.peers.slice(row * lanes.block, (row + 1) * lanes.block);
+  return [peers[0]!, peers.at(-1)!];
 }
 
 /**
@@ -178,12 +186,12 @@ export function placeBarLabels<T extends BarLabel>(
   hasRoomBelow: boolean,
 ): (T & { isBelow: boolean })[] {
   const placed: (T & { isBelow: boolean })[] = [];
-  for (const one of labels) {
-    const near = placed.filter(({ x, y, width }) => y === one.y && x < one.x + one.width && one.x < x + width);
+  for (const label of labels) {
+    const near = placed.filter(({ x, y, width }) => y === label.y && x < label.x + label.width && label.x < x + width);
     const isBelow = (hasRoomBelow ? [false, true] : [false]).find((side) =>
       near.every((other) => other.isBelow !== side),
     );
-    if (isBelow !== undefined) placed.push({ ...one, isBelow });
+    if (isBelow !== undefined) placed.push({ ...label, isBelow });
   }
   return placed;
 }

@@ -183,7 +183,7 @@ function lineOfStep({ id }: MessageRef, missing: boolean, y1: number, y2: number
   return {
     id,
     row: -1,
-    role: id.includes("m") ? "gossip" : "query",
+    role: isGossip(id) ? "gossip" : "query",
     fate: missing ? "lost" : "arrives",
     isLate: false,
     isDuplicate: false,
@@ -212,25 +212,26 @@ export function barsOf(
   operations: readonly OperationView[],
   lanes: LaneLayout,
   axis: Axis,
-  live: number,
+  computedTicks: number,
   judged?: Judged,
 ): OperationSpan[] {
   const alike = new Map<string, OperationSpan>();
   for (const operation of operations) {
     const { coordinator, kind, started, ended, outcome } = operation;
     const y = yOf(lanes, coordinator);
-    if (y === undefined || !within(operation, axis.span, live)) continue;
-    const judgement = (["wrong", "expected"] as const).find((one) => judged?.[one].has(operation.transaction)) ?? null;
+    if (y === undefined || !overlapsRange(operation, axis.span, computedTicks)) continue;
+    const judgement =
+      (["wrong", "expected"] as const).find((name) => judged?.[name].has(operation.transaction)) ?? null;
     const name = [coordinator, kind, started, ended, outcome, judgement].join();
-    const x2 = ended === null ? edgeOf(axis, live) : middleOf(axis, ended);
+    const x2 = ended === null ? edgeOf(axis, computedTicks) : middleOf(axis, ended);
     const known = alike.get(name) ?? { operation, judgement, count: 0, x1: middleOf(axis, started), x2, y };
     alike.set(name, { ...known, count: known.count + 1 });
   }
   return [...alike.values()];
 }
 
-const within = ({ started, ended }: OperationView, span: TickRange, live: number): boolean =>
-  started < span.until && (ended ?? live) >= span.first;
+const overlapsRange = ({ started, ended }: OperationView, span: TickRange, computedTicks: number): boolean =>
+  started < span.until && (ended ?? computedTicks) >= span.first;
 
 /** Return the bar within `reach` pixels of a point, or null. If there are several, return the shortest. */
 export function barAt(bars: readonly OperationSpan[], x: number, y: number, reach = 6): OperationSpan | null {
@@ -347,11 +348,11 @@ function hitMoment({ tick, observer, member, how }: MembershipChange): Hit {
 
 function hitOperation({ operation, count }: OperationSpan): Hit {
   const { kind, coordinator, started, ended, outcome, transaction } = operation;
-  const what = count > 1 ? `${count} operations: ${kind}` : requestOf(operation);
+  const subject = count > 1 ? `${count} operations: ${kind}` : requestOf(operation);
   const when = ended === null ? `Since tick ${started}, running` : `Tick ${started} to ${ended}: ${outcome}`;
   return {
     tooltip: {
-      title: `${what} through peer ${coordinator}`,
+      title: `${subject} through peer ${coordinator}`,
       text: `${when}.${count > 1 ? "" : " Click for the explanation."}`,
     },
     question: count > 1 ? null : whyOperation(transaction),
@@ -363,7 +364,7 @@ function bandAt({ lanes, axis, cells, messages }: MessageScene, x: number, y: nu
   const row = rowAt(lanes, y);
   if (lanes.block === 1 || row === null) return null;
   const tick = tickAt(axis, x);
-  const cell = cells.find((one) => one.row === row && one.tick === tick);
+  const cell = cells.find((candidate) => candidate.row === row && candidate.tick === tick);
   const [first, last] = peersAt(lanes, row);
   const about = messages && messages.every > 1 ? "About " : "";
   return {

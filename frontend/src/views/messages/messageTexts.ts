@@ -32,24 +32,27 @@ export function downIntervals(marks: readonly Mark[]): PeerInterval[] {
 
 /** Return whether `peer` was down in `tick`. */
 export const isDown = (intervals: readonly PeerInterval[], peer: number, tick: number): boolean =>
-  intervals.some((one) => one.how === "down" && one.peer === peer && one.from <= tick && tick < (one.to ?? Infinity));
+  intervals.some(
+    (interval) =>
+      interval.how === "down" && interval.peer === peer && interval.from <= tick && tick < (interval.to ?? Infinity),
+  );
 
 /** The actions that end a peer's current pause or slowdown. */
-const CHANGE_PACE = ["PAUSE", "SLOW", "RESUME", "FAIL", "KILL"];
+const PACE_CHANGING_VERBS = ["PAUSE", "SLOW", "RESUME", "FAIL", "KILL"];
 
 /** Return the periods in which peers were paused or slow, according to the scenario's and the user's actions. */
 export function paceIntervals({ faults, injected }: Pick<RunInfo, "faults" | "injected">): PeerInterval[] {
   const open = new Map<number, PeerInterval>();
   const done: PeerInterval[] = [];
-  const fate = (peer: number, tick: number) => {
+  const endInterval = (peer: number, tick: number) => {
     const interval = open.get(peer);
     if (interval) done.push({ ...interval, to: Math.min(tick, interval.to ?? tick) });
     open.delete(peer);
   };
   for (const { tick, verb, peers, until } of [...faults, ...injected].sort((a, b) => a.tick - b.tick)) {
     const peer = peers[0]!;
-    if (verb === "HEAL") [...open.keys()].forEach((one) => fate(one, tick));
-    else if (CHANGE_PACE.includes(verb)) fate(peer, tick);
+    if (verb === "HEAL") [...open.keys()].forEach((openPeer) => endInterval(openPeer, tick));
+    else if (PACE_CHANGING_VERBS.includes(verb)) endInterval(peer, tick);
     if (verb === "PAUSE" || verb === "SLOW")
       open.set(peer, { peer, how: verb === "PAUSE" ? "paused" : "slow", from: tick, to: until });
   }

@@ -4,19 +4,19 @@
 
   let { run, compact = false }: { run: Run; compact?: boolean } = $props();
 
-  const most = $derived(compact ? 60 : 1000);
-  const chosen = $derived(run.selection?.type === "peer" ? run.selection.peer : null);
+  const maxLines = $derived(compact ? 60 : 1000);
+  const selectedPeer = $derived(run.selection?.type === "peer" ? run.selection.peer : null);
   const all = $derived(
-    chosen === null ? run.output : run.output.filter(({ peer }) => peer === chosen || peer === null),
+    selectedPeer === null ? run.output : run.output.filter(({ peer }) => peer === selectedPeer || peer === null),
   );
   const count = $derived(all.findLastIndex(({ tick }) => tick < run.shown!.tick) + 1);
-  const lines = $derived(all.slice(Math.max(0, count - most), count));
+  const lines = $derived(all.slice(Math.max(0, count - maxLines), count));
 </script>
 
 <!-- The table is laid out from the bottom (`column-reverse`), so that the newest line stays visible. -->
 <div class="terminal" class:compact>
   <table class="small" aria-label="Printed lines, the newest last">
-    {#if count > most}<caption class="quiet">
+    {#if count > maxLines}<caption class="quiet">
         {compact ? "Enlarge this part" : "Go back in time, or select a peer,"} for earlier lines.
       </caption>{/if}
     <thead class="visually-hidden"><tr><th>Tick</th><th>Peer</th><th>Text</th></tr></thead>
@@ -27,8 +27,8 @@
           <td>
             {#if peer !== null}<button
                 class="link quiet"
-                title={chosen === null ? "Only its lines" : "The lines of all peers"}
-                onclick={() => run.selectPeer(chosen === null ? peer : null)}
+                title={selectedPeer === null ? "Only its lines" : "The lines of all peers"}
+                onclick={() => run.selectPeer(selectedPeer === null ? peer : null)}
               >
                 peer {peer}
               </button>{/if}
@@ -38,7 +38,7 @@
       {:else}
         <tr>
           <td colspan="3" class="quiet">
-            {chosen === null ? "Nothing has been printed yet." : `Peer ${chosen} has printed nothing yet.`}
+            {selectedPeer === null ? "Nothing has been printed yet." : `Peer ${selectedPeer} has printed nothing yet.`}
           </td>
         </tr>
       {/each}

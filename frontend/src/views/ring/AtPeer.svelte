@@ -22,25 +22,25 @@
       left: Math.max(0, Math.min(frame.width - width, left)),
       top: Math.max(0, Math.min(frame.height - height, top)),
     }));
-    const discs = run.shown!.peers.flatMap((one) => places.placeOf(one.peer) ?? []).filter(({ isDisc }) => isDisc);
+    const discs = run.shown!.peers.flatMap((other) => places.placeOf(other.peer) ?? []).filter(({ isDisc }) => isDisc);
     // If the peer has pointers, their arrows cross the inside of the ring. Covering the inside then costs more than
     // covering other discs.
     const inside = (left: number, top: number) =>
       Math.max(0, 1 - Math.hypot(left + width / 2 - frame.cx, top + height / 2 - frame.cy) / (1.3 * frame.radius));
     const weight = run.shown!.looks[peer - 1]?.pointers ? discs.length : 0;
-    const hidden = ({ left, top }: (typeof spots)[number]) =>
+    const costOf = ({ left, top }: (typeof spots)[number]) =>
       weight * inside(left, top) +
       discs.reduce(
-        (sum, { x, y, r, peer: one }) =>
+        (sum, { x, y, r, peer: discPeer }) =>
           sum +
           (x + r > left && x - r < left + width && y + r > top && y - r < top + height
-            ? one === peer
+            ? discPeer === peer
               ? discs.length
               : 1
             : 0),
         0,
       );
-    return spots.reduce((best, spot) => (hidden(spot) < hidden(best) ? spot : best));
+    return spots.reduce((best, spot) => (costOf(spot) < costOf(best) ? spot : best));
   });
 </script>
 

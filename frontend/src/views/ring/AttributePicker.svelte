@@ -10,7 +10,7 @@
 
   function toggle(name: string) {
     run.focus.attributes = chosen.includes(name)
-      ? chosen.filter((one) => one !== name)
+      ? chosen.filter((other) => other !== name)
       : [...chosen, name].slice(-MAX_CHOSEN);
   }
 </script>

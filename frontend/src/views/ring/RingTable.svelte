@@ -47,12 +47,12 @@
     { title: "Stale on", text: ({ stale }) => stale.join(" ") || "–" },
     { title: "Description", text: (key) => describeKey(key, run.unknown, crashedReplicas(key, shown)) },
   ];
-  const absent = $derived([
+  const hiddenTitles = $derived([
     ...(run.has.positions ? [] : ["Position", "Copies"]),
     ...(run.has.ring ? [] : ["Replicas"]),
     ...(run.has.lists ? [] : ["Listed by", "Suspected by"]),
   ]);
-  const exists = ({ title }: { title: string }) => !absent.includes(title);
+  const isShown = ({ title }: { title: string }) => !hiddenTitles.includes(title);
   const LABEL: Column<PeerView> = {
     title: "Label",
     text: ({ peer }) => shown.looks[peer - 1]?.label?.join(", ") ?? "",
@@ -75,7 +75,7 @@
 <div class="tables" role="region" aria-label="Ring as tables" tabindex="0">
   <Table
     caption="Peers at tick {run.tick}"
-    columns={[...PEERS.filter(exists), ...label, ...pointers, ...attributes]}
+    columns={[...PEERS.filter(isShown), ...label, ...pointers, ...attributes]}
     rows={shown.peers}
     most={1000}
   />
@@ -83,7 +83,7 @@
   {#if run.has.clients || run.keys.length}
     <Table
       caption="Keys at tick {run.tick}"
-      columns={KEYS.filter(exists)}
+      columns={KEYS.filter(isShown)}
       rows={run.keys}
       most={300}
       empty="No keys are stored yet."

@@ -25,12 +25,12 @@
     !differs && (run.pickedKey === null || run.currentOperation?.key === run.pickedKey) ? run.currentOperation : null,
   );
 
-  function select(what: Selection | null) {
-    run.selection = what;
-    if (over && what?.type === "peer" && run.isSimulated) run.hold();
+  function select(selection: Selection | null) {
+    run.selection = selection;
+    if (over && selection?.type === "peer" && run.isSimulated) run.hold();
   }
 
-  const at = ({ position }: { position: number }) =>
+  const positionSuffix = ({ position }: { position: number }) =>
     run.node?.ring_size ? ` · at ${positionText(position, run.node)}` : "";
 
   function tooltip(pointed: RingTarget) {
@@ -39,13 +39,13 @@
       if (!differs && run.selection?.type === "peer" && run.selection.peer === pointed.peer) return null;
       const peer = shown.peers[pointed.peer - 1]!;
       return {
-        title: `Peer ${peer.peer} · ${address(peer.peer)}${at(peer)}`,
+        title: `Peer ${peer.peer} · ${address(peer.peer)}${positionSuffix(peer)}`,
         text: describePeer(peer, shown.peers, run.unknown, run.node),
       };
     }
     if ("key" in pointed)
       return {
-        title: `Key ${pointed.key.key} = ${pointed.key.value}${at(pointed.key)}`,
+        title: `Key ${pointed.key.key} = ${pointed.key.value}${positionSuffix(pointed.key)}`,
         text: describeKey(pointed.key, run.unknown, crashedReplicas(pointed.key, shown)),
       };
     if ("fault" in pointed) return { title: pointed.fault.says, text: pointed.fault.line };
