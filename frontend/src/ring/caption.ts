@@ -65,8 +65,8 @@ export function operationCaption(
   const isSilent = outcome === "timeout" && !quorum && replicaVotes.every((vote) => vote === "waiting");
   const reason = isSilent ? `within ${plural(ended! - operation.started, "tick")}` : failureReason(operation);
   const details = [reason, ...(isExpected ? ["as the test expects"] : []), ...when];
-  // An operation without an answer has given the client nothing wrong, so it is only "doubtful". The exception is a
-  // coordinator that gave up when the test did not expect a failure.
+  // An operation without an answer has given the client nothing wrong, so it is only "doubtful". The exception is
+  // "gave-up": a student's code logged a failure that the test did not expect.
   const tone = endingOf(operation) === "gave-up" && !isExpected ? "bad" : "doubtful";
   return { ...common, main: `✕ ${result}`, details, tone };
 }

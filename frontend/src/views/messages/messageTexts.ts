@@ -15,7 +15,11 @@ export interface PeerInterval {
   readonly to: number | null;
 }
 
-/** Return the periods in which peers were down. Each lasts from a crash or departure until the peer restarts. */
+/**
+ * Return the periods in which peers were down.
+ *
+ * A period lasts from a crash or departure until the peer's next mark in the "peer" lane, which is usually its restart.
+ */
 export function downIntervals(marks: readonly Mark[]): PeerInterval[] {
   const down = new Map<number, number>();
   const intervals: PeerInterval[] = [];
