@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Shows the page of the current route. */
+  /** The root component. It shows the page for the current route, and the dialogs and toasts that all pages share. */
   import type { Snippet } from "svelte";
   import { START } from "../routing/routes";
   import { link, router } from "../routing/router.svelte";
@@ -15,12 +15,12 @@
   import Lazy from "./Lazy.svelte";
   import StartPage from "./StartPage.svelte";
 
-  /** `page`: shown in place of the route's own. */
+  /** If `page` is given, it is shown instead of the route's page. */
   let { page }: { page?: Snippet } = $props();
 
   const route = $derived(router.route);
 
-  /** Number of routes so far. The first leaves the focus to the browser. */
+  /** The number of routes opened so far. We move the keyboard focus after navigation, but not on the first page. */
   let opened = 0;
   const onshown = () => void (opened > 1 && takeFocus());
   $effect(() => {
@@ -35,7 +35,7 @@
 {:else if route?.name === "start"}
   <StartPage />
 {:else if route?.name === "course"}
-  <!-- Without a node in its address, it is about the served code, and grades that anew whenever it is saved. -->
+  <!-- If the URL names no node, this page grades the served code, and does so again whenever that is saved. -->
   {#await servedFiles.followIfAny() then}
     {@const node = route.node ?? servedFiles.own?.node ?? undefined}
     {#key node}<Lazy code={import("./CoursePage.svelte")} {onshown}>

@@ -1,13 +1,13 @@
 <script lang="ts" module>
   import type { RunGrade } from "../wire";
 
-  /** By node and scenario. Whoever comes back from one of the runs finds the grades again. */
+  /** The grades by node and scenario. They are kept outside the component, so they survive leaving the page. */
   const known: Record<string, RunGrade> = $state({});
   const writtenInCpp: Record<string, boolean> = $state({});
 </script>
 
 <script lang="ts">
-  /** The course's scenarios, played by the built-in store or a node, and graded: a row for each check, which opens its run. */
+  /** Runs and grades the course's scenarios with the built-in store or a user's node. Each check links to its run. */
   import { onDestroy } from "svelte";
   import { link } from "../routing/router.svelte";
   import { runRoute, snapshotAfter } from "../routing/routes";
@@ -23,30 +23,30 @@
   import NextStep from "../workbench/NextStep.svelte";
   import type { Check, Problem } from "../wire";
 
-  /** `node`: its reference; undefined: the built-in store. */
+  /** `node` is the reference of the node to grade, or undefined for the built-in store. */
   let { node }: { node?: string | undefined } = $props();
 
   const scenariosOf = (assignment: Assignment) => scenarios.filter(({ kind }) => kind === assignment);
   const nodeName = $derived(node?.split("@")[0]);
   const served = $derived(nodeName ? servedFiles.ofNode(nodeName) : undefined);
-  /** What its runs call the node. */
+  /** The name of the node's source, as its runs report it. */
   let source: string | undefined = $state();
   const isCpp = $derived(!!node && writtenInCpp[node]);
   const file = $derived(nodeName && (served?.source || source || served?.file || nodeName));
-  /** Only the built-in store needs no name, and only while no code is served. */
+  /** The name of the graded code for the headline. It is empty for the built-in store if no user's code is served. */
   const whose = $derived(file ?? (servedFiles.named.length ? "The built-in store" : ""));
-  /** The scenarios that grade the node, as texts by name; null: not known yet. */
+  /** The text of each scenario that grades the node, by name. It is null until they are loaded. */
   let texts: ReadonlyMap<string, string> | null = $state.raw(null);
   const scenarios = $derived(node ? SCENARIOS.filter(({ name }) => texts?.has(name)) : SCENARIOS);
   const assignments = $derived(ASSIGNMENT_IDS.filter((assignment) => scenariosOf(assignment).length));
-  /** By name, the uploads that the built-in store plays in place of the course's scenarios. */
+  /** The text of each uploaded scenario, by name. An upload replaces the course's scenario of the same name. */
   let uploads: ReadonlyMap<string, string> = $state.raw(new Map());
   const uploaded = $derived(SCENARIOS.flatMap(({ name }) => (uploads.has(name) ? `${name}.conf` : [])));
   const keyOf = (name: string) => `${node ?? uploads.get(name) ?? ""} ${name}`;
   const grades = $derived(
     Object.fromEntries(scenarios.flatMap(({ name }) => (known[keyOf(name)] ? [[name, known[keyOf(name)]!]] : []))),
   );
-  /** Why the node earns no points, whatever its runs show. */
+  /** If the node is not deterministic, the description of how its runs differ. It then earns no points. */
   let refusal: string | null = $state(null);
   let problem: Problem | null = $state.raw(null);
   let hasLeft = false;
@@ -58,7 +58,7 @@
     scenariosOf(assignment).reduce((sum, { name }) => sum + (grades[name]?.[assignment][part] ?? 0), 0);
   const both = (part: "total" | "max") => assignments.map((assignment) => sum(assignment, part)).join(" + ");
 
-  /** The rows are live runs, but the points of C++ are decided by the official runs. */
+  /** The headline's result for C++. The rows show live runs, but the official runs decide the points. */
   const resultOfCpp = $derived.by(() => {
     const standing = standings.of(node!);
     const state = standing?.confirmation?.state ?? (standings.failure ? "unconfirmed" : "pending");
@@ -75,7 +75,7 @@
       ? runRoute(run, { why: whyCheck(check) })
       : runRoute(run, { tick: check.tick === null ? null : snapshotAfter(check.tick) });
 
-  /** Each is a run like any other, so that a row can open it, and guests may do this too. */
+  /** Run and grade each scenario. These are ordinary runs, so rows can link to them and guests may start them. */
   async function gradeAll() {
     problem = null;
     try {

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The course's seven scenarios, or those that grade the served code; a click plays one. */
+  /** Buttons that start the course's seven scenarios, or only those that apply to the user's served code. */
   import { scenarioLoader } from "../run/scenarioLoader.svelte";
   import { servedFiles } from "../run/servedFiles.svelte";
   import { ASSIGNMENT_IDS, ASSIGNMENTS, SCENARIOS } from "../run/submissions";

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Three cards: learn, grade, explore. */
+  /** The three cards on the start page: Learn, Grade logs and Explore. */
   import { experimentRoute, gradeRoute, LESSONS } from "../routing/routes";
   import { link } from "../routing/router.svelte";
   import ChooseLogs from "../grade/ChooseLogs.svelte";
@@ -16,7 +16,7 @@
   const own = $derived(servedFiles.own);
   const ownScenario = $derived(scenarios?.find(({ name }) => name === own?.name));
 
-  /** A partition in which both sides write. */
+  /** The scenario that the Explore card offers. It has a partition in which both sides write. */
   const SCENARIO = "double-booking";
 
   let lessons = $state.raw<LessonInfo[]>([]);
@@ -28,7 +28,7 @@
       null,
   );
 
-  // Without the list, the card links to the lessons.
+  // Errors are ignored, because the card then just links to the list of lessons.
   void readLessons().then(
     (found) => (lessons = found),
     () => {},

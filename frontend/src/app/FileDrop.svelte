@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Accepts dropped and chosen files on all pages, and opens each as what its content is. */
+  /** Handles files that are dropped on any page or chosen in a dialog. Their contents decide how they are opened. */
   import { chosenFiles, droppedFiles, type FileWithPath } from "../grade/files";
   import { upload } from "../grade/upload.svelte";
   import { openLesson } from "../learn/customLessons";
@@ -10,7 +10,7 @@
   import Modal from "../ui/Modal.svelte";
   import { showToast } from "../ui/toasts.svelte";
 
-  /** More files than this are submissions. */
+  /** If there are more files than this, they are treated as submissions to grade. */
   const MAX_CHOICES = 24;
   type PlayableFile = FileWithPath & { readonly kind: string };
 
@@ -33,14 +33,14 @@
 
   fileOpener.open = (files) => void openAll(files, Promise.resolve(chosenFiles(files)));
 
-  /** `dropped`: the same files with their paths, and those in folders. */
+  /** Open the files, or upload them for grading. `dropped` has the same files with paths, plus folder contents. */
   async function openAll([first, ...more]: readonly File[], dropped: Promise<readonly FileWithPath[]>) {
     if (nodeOnPage.edit && first && !more.length && /\.py$/i.test(first.name)) return nodeOnPage.edit(first);
     let found: readonly PlayableFile[] = [];
     try {
       found = await playable(await dropped);
     } catch (error) {
-      // The upload reports other errors; it would ask for the token again.
+      // Other errors are left to the upload below. For this error, the upload would prompt for the token a second time.
       if (error instanceof ApiError && error.problem.status === UNAUTHORIZED)
         return showToast(error.message, "Not read", "bad");
     }
@@ -49,7 +49,7 @@
     if (!found.length) void upload.start(dropped);
   }
 
-  /** Return the scenarios and lessons among the files; none if there is something to grade. */
+  /** Return the scenarios, recordings and lessons among the files, or [] if the files include something to grade. */
   async function playable(files: readonly FileWithPath[]): Promise<PlayableFile[]> {
     if (files.length > MAX_CHOICES || files.some(({ path }) => /\.(cpp|h)$/i.test(path))) return [];
     const found: PlayableFile[] = [];
@@ -57,7 +57,7 @@
       const { kind } = await recognize(one.file);
       if (kind === "log" || kind === "archive") return [];
       if (kind === "scenario" || kind === "recording" || kind === "lesson") found.push({ ...one, kind });
-      // Its mistakes are those of a scenario, not of a log.
+      // Treat an unrecognised `.conf` as a scenario, so that the user sees its mistakes as scenario errors.
       if (kind === "unknown" && /\.conf$/i.test(one.path)) found.push({ ...one, kind: "scenario" });
     }
     return found;

@@ -1,7 +1,7 @@
 <script lang="ts">
   /** A picture for the start page: two of a key's three replicas have crashed, and the third sends new copies. */
   const RADIUS = 84;
-  /** Clockwise, with their angles in degrees. */
+  /** The [peer number, angle in degrees] of each peer, in clockwise order. */
   const PEERS = [
     [3, 16],
     [1, 70],

@@ -1,5 +1,5 @@
 <script lang="ts" generics="Page">
-  /** A page whose code is fetched when it is first opened. */
+  /** Renders a page once its dynamically imported `code` has loaded, or an error message if loading fails. */
   import type { Snippet } from "svelte";
   import Header from "../ui/Header.svelte";
 

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Whose code the peers run: a choice while code is served, else how to bring one's own. */
+  /** Lets the user choose which served code the peers run. If no code is served, it explains how to serve some. */
   import { servedFiles } from "../run/servedFiles.svelte";
 </script>
 

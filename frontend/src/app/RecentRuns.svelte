@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The latest runs with their grades, and the way to compare two of them. */
+  /** Lists the most recent runs with their points, and lets the user select two of them to compare. */
   import { link } from "../routing/router.svelte";
   import { IS_SITE, runRoute } from "../routing/routes";
   import { fetchTopic } from "../run/api";
@@ -8,19 +8,19 @@
   import { servedFiles } from "../run/servedFiles.svelte";
   import type { RunInfo } from "../wire";
 
-  /** null: they are loading. */
+  /** `runs` is null while the list is loading. */
   let { runs }: { runs: readonly RunInfo[] | null } = $props();
 
   const MAX_SHOWN = 30;
   const shown = $derived(runs?.slice(0, MAX_SHOWN) ?? []);
   const scores: Record<string, ReturnType<typeof scoreOf>> = $state({});
 
-  /** Ids of the runs to compare, at most two. */
+  /** The ids of up to two runs that are selected for comparison. */
   let selected: readonly string[] = $state.raw([]);
   const toggle = (id: string) =>
     (selected = selected.includes(id) ? selected.filter((one) => one !== id) : [...selected.slice(-1), id]);
 
-  // The grade of a finished run is stored. One request at a time leaves the server free for what the user does next.
+  // Fetch the stored grades of the finished runs one at a time, so that the server stays responsive.
   $effect(() => {
     const leaving = new AbortController();
     const finished = shown.filter(({ state }) => state === "finished");
@@ -32,7 +32,7 @@
     return () => leaving.abort();
   });
 
-  /** What tells a run from others of its scenario. */
+  /** Describe what distinguishes a run from others of the same scenario: its code, and its actions or its fork. */
   function difference({ injected, parent, forked_at, node }: RunInfo): string {
     const deeds = injected.map(({ words }) => words);
     const branch = parent === null ? "" : `branch at tick ${forked_at}`;

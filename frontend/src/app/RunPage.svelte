@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Page of a run on the server, with its story. */
+  /** The page of a run on the server. It shows the dashboard or the run's story. */
   import type { RunRoute } from "../routing/routes";
   import BackToLesson from "../learn/BackToLesson.svelte";
   import EditableStory from "../learn/EditableStory.svelte";

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Page of a saved run: the workbench and the story, read-only. */
+  /** The page of a saved run, which shows the dashboard or the story without a server. It is read-only. */
   import { lastTickOf, snapshotAfter } from "../routing/routes";
   import { untrack } from "svelte";
   import { scheduleUrl } from "../routing/addressBar";
@@ -14,12 +14,12 @@
 
   let { saved }: { saved: SavedRun } = $props();
 
-  /** `#tick=226` in the file's address opens a tick. */
+  /** Return the snapshot number for a URL fragment such as `#tick=226`, or null for any other fragment. */
   const tickOf = (hash: string): number | null => {
     const found = /^#tick=(\d{1,9})$/.exec(hash);
     return found && snapshotAfter(Number(found[1]));
   };
-  /** `#story=3` opens a scene of the story. */
+  /** Return the scene number in a URL fragment such as `#story=3`, or null for any other fragment. */
   const storyOf = (hash: string): number | null => {
     const found = /^#story=(\d{1,3})$/.exec(hash);
     return found ? Number(found[1]) : null;
@@ -32,7 +32,7 @@
 
   run.focus.story = storyOf(location.hash);
 
-  /** Use the event's URL: the address bar may have changed with the cursor since. */
+  /** Apply a new fragment. It is read from the event, because a cursor move may have changed the address bar since. */
   function onHashChange({ newURL }: HashChangeEvent) {
     const { hash } = new URL(newURL);
     const tick = tickOf(hash);

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** All scenarios in groups, with a search, and ways to run a custom one. */
+  /** A searchable list of all scenarios by group, with a button for writing a new scenario. */
   import { untrack } from "svelte";
   import { newDraft, newScenarioText } from "../editor/draft.svelte";
   import ScenarioEditor from "../editor/ScenarioEditor.svelte";
@@ -39,9 +39,9 @@
   );
 
   const own = $derived(servedFiles.own);
-  /** The served code plays each scenario that names no node of its own. */
+  /** Return the served node to run a scenario with, unless the scenario names its own node. */
   const nodeFor = ({ text }: ScenarioInfo) => (namesNode(text) ? null : own?.node);
-  // So it does a new one, which says so in its text. Without its digest, the name means the latest version.
+  // A new scenario names the served node in its text. Without `@digest`, the name means the latest version.
   $effect(() => {
     const text = newScenarioText(own?.node?.split("@")[0]);
     untrack(() => draft.follow(text));

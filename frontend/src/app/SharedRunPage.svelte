@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Opens a run that is encoded in the URL: the same run on this server, or a new one. */
+  /** Opens the run in a share link. It reuses an identical run if this server has one, and otherwise starts the run. */
   import { onMount } from "svelte";
   import { codeOf, type SharedCode, type SharedRun, decodeRun } from "../routing/shareLink";
   import { IS_SITE, parseUrl, ROOT, type RunRoute, runRoute } from "../routing/routes";
@@ -36,7 +36,7 @@
     if (shared.run_id && shared.run_id !== run.run_id) showToast(OTHER_RULES, "This may not be the shared run", "bad");
   }
 
-  /** Add context to a problem in the scenario, which the user did not write. */
+  /** If the server rejected the scenario, explain that it came from the link, because the user did not write it. */
   const withContext = (original: Problem): Problem =>
     original.status === 400 || original.status === 422
       ? {

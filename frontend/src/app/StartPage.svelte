@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The start page: first the main job, which is to load a scenario; then other ways in, and recent runs. */
+  /** The start page. It offers scenarios to run, links to lessons and grading, and lists the recent runs. */
   import { onMount } from "svelte";
   import { COURSE, IS_SITE, ROOT, runRoute } from "../routing/routes";
   import { link } from "../routing/router.svelte";
@@ -48,7 +48,7 @@
 </script>
 
 <Header />
-<!-- Hidden for a moment, so that no click meant for the user's code goes to the built-in store. -->
+<!-- Hidden until the served files are known, so that an early click does not run the built-in store by mistake. -->
 <main class="stack" class:waiting={!IS_SITE && !servedFiles.isKnown}>
   <section class="stack hero">
     {#if own}

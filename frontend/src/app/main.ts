@@ -1,3 +1,4 @@
+/** The entry point of the dashboard that the server serves. */
 import "../ui/storage";
 import { mount } from "svelte";
 import "../ui/tokens.css";

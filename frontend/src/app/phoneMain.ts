@@ -1,3 +1,4 @@
+/** The entry point of the page that students open on their phones during a lecture. */
 import "../ui/storage";
 import { mount } from "svelte";
 import "../ui/tokens.css";

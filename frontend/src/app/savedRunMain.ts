@@ -1,3 +1,4 @@
+/** The entry point of a saved run, which is an HTML file with the run's data embedded. */
 import "../ui/storage";
 import { mount } from "svelte";
 import "../ui/tokens.css";

@@ -1,18 +1,18 @@
-/** Updates of the address bar, throttled to what browsers allow. */
+/** Updates the URL in the address bar, throttled to the rate that browsers allow. */
 
-/** Milliseconds between two updates. Safari allows 100 in 30 seconds, other browsers more. */
+/** The minimum time between two updates. Safari allows 100 updates in 30 seconds, and other browsers allow more. */
 const INTERVAL = 310;
 
 let pending: string | null = null;
 let timer = 0;
 
-/** Replace the address, without an entry in the browser's history. */
+/** Replace the URL without adding a history entry. If the last update was very recent, this one is delayed. */
 export function scheduleUrl(address: string): void {
   pending = address;
   if (!timer) flushUrl();
 }
 
-/** Write the pending address now: the user is leaving the page and may come back to it. */
+/** Write any delayed URL update now. Call this before navigating, so that the back button returns to the right URL. */
 export function flushUrl(): void {
   const address = pending === null ? location.href : new URL(pending, location.href).href;
   pending = null;
@@ -25,7 +25,7 @@ export function flushUrl(): void {
   }, INTERVAL);
 }
 
-/** Drop the pending address: the browser has changed the address itself. */
+/** Discard any delayed URL update. Call this when the browser itself has changed the URL. */
 export function cancelUrl(): void {
   pending = null;
 }

@@ -1,33 +1,33 @@
-/** Routes: each page as a value, and its URL. The URL holds the tick, the selection and the filters. */
+/** Converts between URLs and routes. A route describes a page and its state, such as the tick and the selection. */
 
-/** This is the static site: no server, the engine runs in the browser. */
+/** Whether this is the static site, which has no server and runs the engine in the browser. */
 export const IS_SITE = import.meta.env.MODE === "site";
 
 const root = globalThis.document?.querySelector<HTMLMetaElement>("meta[name=root]")?.content;
-/** Path below which the server or the site is mounted, from the page's `meta`; empty at the root of its host. */
+/** The URL path under which the app is mounted, without a trailing slash. It is "" at the root of the host. */
 export const ROOT = root ? new URL(root, location.href).pathname.replace(/\/$/, "") : "";
 
-/** The server runs on the user's own machine. */
+/** Whether the server runs on the user's own machine. */
 export const IS_LOCALHOST = ["localhost", "127.0.0.1", "[::1]"].includes(globalThis.location?.hostname);
 
-/** Number of the first snapshot that contains `tick`. Snapshot n is the state after n ticks, 0 to n - 1. */
+/** Return the number of the snapshot taken at the end of `tick`. Snapshot n is the state after ticks 0 to n - 1. */
 export const snapshotAfter = (tick: number): number => tick + 1;
 
-/** The last tick in a snapshot, by which the page labels it. */
+/** Return the last tick that a snapshot includes. The page labels the snapshot with this tick. */
 export const lastTickOf = (snapshot: number): number => Math.max(0, snapshot - 1);
 
 export type Selection =
   | { readonly type: "peer"; readonly peer: number }
-  /** `operation`: transaction number of a highlighted operation on the key. */
+  /** `operation` is the transaction number of a highlighted operation on the key. */
   | { readonly type: "key"; readonly key: string; readonly operation?: number | null };
 
-/** An action that the workbench offers as a button. `line`: a timeline line without `AT <tick>`. */
+/** An action that the page offers as a button labelled `text`. `line` is a scenario line without `AT <tick>`. */
 export interface Suggestion {
   readonly text: string;
   readonly line: string;
 }
 
-/** One parameter of a URL's query; omitted when it has its default. */
+/** Reads and writes one value in a URL's query string. A value that equals its default is not written. */
 interface Field<T> {
   read(query: URLSearchParams): T;
   write(query: URLSearchParams, value: T): void;
@@ -51,7 +51,7 @@ const integer = (text: string | null): number | null => (text !== null && /^\d{1
 const optionalText = (text: string | null): string | null => text;
 const text = (text: string | null): string => text ?? "";
 
-/** Query parameters of a run, besides its tick. A new one is added only here. */
+/** The query parameters of a run's page, apart from the tick. Adding an entry here also adds it to `Focus`. */
 const FOCUS = {
   selection: {
     read(query: URLSearchParams): Selection | null {
@@ -67,22 +67,22 @@ const FOCUS = {
       if (one?.type === "key" && one.operation) query.set("operation", String(one.operation));
     },
   },
-  /** The selected peer is to be looked into, not acted on. */
+  /** Whether to show the selected peer's contents instead of offering actions for it. */
   inspect: flag("inspect"),
-  /** The key that the ring follows while none is selected; null: the key in use. */
+  /** The key whose copies the ring shows while no key is selected. If null, the ring picks a default key. */
   follow: field("follow", optionalText),
-  /** The peer whose local view is shown; null: the actual state. */
+  /** The peer whose member list is shown, or null to show the actual state. */
   observer: field("view", integer),
   tab: field("tab", optionalText),
   /** Show tables instead of diagrams. */
   table: flag("table"),
   /** Sort peers by their position on the ring. */
   byRing: flag("by-ring"),
-  /** Filter of the list of operations. */
+  /** The search terms that filter the list of operations. */
   words: field("find", text),
-  /** Filter of the messages, as `views/messages/filter` writes it; null: the default. */
+  /** The message filter in the format of `views/messages/filter`, or null for the default filter. */
   messages: field("messages", optionalText),
-  /** The attributes of a node that are written on the ring; null: the telling ones. */
+  /** The names of the node's attributes to show on the ring, or null for the default choice. */
   attributes: {
     read: (query: URLSearchParams): readonly string[] | null =>
       query.has("attribute") ? query.getAll("attribute").filter(Boolean) : null,
@@ -90,7 +90,7 @@ const FOCUS = {
       if (names) for (const name of names.length ? names : [""]) query.append("attribute", name);
     },
   },
-  /** Actions to try, one after the other. */
+  /** The actions that the page suggests to the user, in order. */
   suggestions: {
     read: (query: URLSearchParams): readonly Suggestion[] =>
       query.getAll("try").map((line, i) => ({ line, text: query.getAll("say")[i] || line })),
@@ -101,16 +101,16 @@ const FOCUS = {
       }
     },
   },
-  /** The open question of *Why?*, as the query of `/why`. */
+  /** The question that is open in the *Why?* panel, as a query string for `/why`. */
   why: field("why", optionalText),
-  /** What takes the place of a column, unless *Why?* does: "faults" or "scenario". */
+  /** The open side panel, "faults" or "scenario". An open *Why?* panel takes precedence. */
   panel: field("panel", optionalText),
-  /** Play the run from its first tick on arrival, however far it has been computed. */
+  /** Whether to play the run from its first tick when the page opens, even if it is already computed. */
   play: flag("play"),
-  /** The story's open scene, from 1; 0: the one at this tick; null: the workbench is open. */
+  /** The open scene of the story, counted from 1. 0 means the scene at the cursor, and null means no story is open. */
   story: field("story", integer),
 };
-/** A route holds the number of a snapshot, its URL the last tick in it. `after` is the snapshot's number, as in REST. */
+/** The route stores a snapshot number. The URL gives its last tick as `tick`, or the number itself as `after`. */
 const TICK = {
   tick: {
     read(query: URLSearchParams): number | null {
@@ -122,32 +122,33 @@ const TICK = {
   },
 };
 const GRADE = {
-  /** Number of a submission; null: the table of the class. */
+  /** The number of the open submission, or null for the table of the whole class. */
   submission: field("submission", integer),
   rubric: field("rubric", (text) => (text === "strict" ? "strict" : "official")),
-  /** The column by which the class is sorted; a minus in front: descending. */
+  /** The column by which the class is sorted. A leading minus means descending order. */
   order: field("sort", (text) => text ?? "name"),
   words: field("find", text),
 };
 const EXPERIMENT = {
-  /** Name of the scenario; empty: that of `run`. */
+  /** The name of the scenario. If it is empty, the scenario of `run` is used. */
   scenario: field("scenario", text),
   run: field("run", text),
-  /** The setting on the x axis and the one with a curve per value, and their values as they were typed. */
+  /** `x` is the setting on the x axis, and `by` gets one curve per value. Their values are kept as typed. */
   x: field("x", text),
   xValues: field("x-values", text),
   by: field("by", text),
   byValues: field("by-values", text),
-  /** null: the form has not been sent. */
+  /** The number of seeds, or null if the form has not been submitted. */
   seeds: field("seeds", integer),
 };
 
+/** The state of a run's page that is stored in the URL, such as the selection, the open tab and the filters. */
 export type Focus = Values<typeof FOCUS>;
-/** `tick`: number of the snapshot shown; null: the newest. */
+/** The page of a run. `tick` is the number of the snapshot to show, or null for the newest. */
 export type RunRoute = { readonly name: "run"; readonly run: string; readonly tick: number | null } & Focus;
-/** `grading`: id of graded logs; null: the form that uploads some. */
+/** The grading page. `grading` is the id of the graded logs, or null for the upload form. */
 export type GradeRoute = { readonly name: "grade"; readonly grading: string | null } & Values<typeof GRADE>;
-/** Two runs side by side under one cursor. Of the runs in `more`, only curves and measures are shown. */
+/** The page that shows two runs side by side with one cursor. The runs in `more` only add curves and measures. */
 export interface CompareRoute {
   readonly name: "compare";
   readonly a: string;
@@ -158,15 +159,15 @@ export interface CompareRoute {
 export type ExperimentRoute = { readonly name: "experiment" } & Values<typeof EXPERIMENT>;
 export type Route =
   | { readonly name: "start" }
-  /** The grades of the course's scenarios: of the built-in store, or of the node with this reference. */
+  /** The grades in the course's scenarios. Without `node`, the served code or the built-in store is graded. */
   | { readonly name: "course"; readonly node?: string }
   | RunRoute
   | GradeRoute
   | CompareRoute
   | ExperimentRoute
-  /** `lesson`: its name, or the fragment with `#` that contains a custom lesson; null: the list of lessons. */
+  /** `lesson` is a lesson's name, a `#` fragment that encodes a custom lesson, or null for the list of lessons. */
   | { readonly name: "learn"; readonly lesson: string | null }
-  /** On the static site: the editor of a node; null: the list of nodes. */
+  /** The static site's editor for `node`, or the list of the user's nodes if `node` is null. */
   | { readonly name: "write"; readonly node: string | null }
   /** A run that is encoded in the URL's fragment. */
   | { readonly name: "play"; readonly packed: string };
@@ -175,7 +176,7 @@ function read<F extends Record<string, Field<unknown>>>(fields: F, query: URLSea
   return Object.fromEntries(Object.entries(fields).map(([name, one]) => [name, one.read(query)])) as Values<F>;
 }
 
-/** Nothing selected, filtered or asked. */
+/** The focus in which nothing is selected or filtered, and no panel is open. */
 export const DEFAULT_FOCUS: Focus = read(FOCUS, new URLSearchParams());
 
 export const START: Route = { name: "start" };
@@ -200,7 +201,7 @@ export const gradeRoute = (grading: string | null, some: Partial<GradeRoute> = {
   grading,
 });
 
-/** Return the route of a URL, or null if none matches. */
+/** Return the route for a URL's path, query string and fragment, or null if no route matches. */
 export function parseUrl(path: string, search: string, hash = ""): Route | null {
   const names = segmentsOf(IS_SITE ? pathOnSite(path, search) : path);
   if (!names) return null;
@@ -228,11 +229,16 @@ function segmentsOf(path: string): string[] | null {
       .filter(Boolean)
       .map(decodeURIComponent);
   } catch {
-    return null; // a stray %
+    return null; // The path contains an invalid percent escape.
   }
 }
 
-/** A static host has only files, so there the path is in the query. Links with a fragment have folders, and work on servers too. */
+/**
+ * Return the URL of a route.
+ *
+ * A static host only serves files, so on the static site the path goes into the query parameter `at`. Share links
+ * (`play/#…` and `learn/#…`) keep their path, so that they work on servers too.
+ */
 export function formatUrl(route: Route): string {
   const url = serverUrl(route);
   if (!IS_SITE || route.name === "start") return url;
@@ -245,7 +251,7 @@ function pathOnSite(path: string, search: string): string {
   return page === undefined ? path.replace(/index\.html$/, "") : `${ROOT}/${page.replaceAll("%2F", "/")}`;
 }
 
-/** Return the URL of a route on a server. */
+/** Return the URL of a route in the form that a server uses, even on the static site. */
 export function serverUrl(route: Route): string {
   switch (route.name) {
     case "start":

@@ -1,12 +1,13 @@
-/** Links that contain a whole run, or a lesson. */
+/** Encodes a whole run or lesson into a share link, and decodes it again. */
 
-/** A node in a link. Only the static site runs it. `author`: as the sender typed it. */
+/** The code of a node in a share link. Only the static site runs it. `author` is typed by the sender and unverified. */
 export interface SharedCode {
   readonly node: string;
   readonly source: string;
   readonly author: string;
 }
 
+/** Return the node code in a shared run, or null if it has none or the node's name is invalid. */
 export function codeOf(shared: SharedRun | null): SharedCode | null {
   const { node = "", source, author = "" } = shared ?? {};
   return source && /^[\w-]{1,40}$/.test(node) ? { node, source, author: author.slice(0, 60) } : null;
@@ -15,24 +16,24 @@ export function codeOf(shared: SharedRun | null): SharedCode | null {
 export interface SharedRun extends Partial<SharedCode> {
   readonly name: string;
   readonly conf: string;
-  /** Query of the run's URL: tick, selection, tab, … */
+  /** The query string of the run's URL, which holds the tick, the selection, the tab and so on. */
   readonly view: string;
-  /** Run id on the sender's server. Another version of Ringscope may compute another run from the same scenario. */
+  /** The run id on the sender's server. It reveals if another version of Ringscope computes a different run. */
   readonly run_id?: string;
 }
 
-/** Some browsers, mailers and chats truncate longer links. */
+/** The maximum length of a link in characters. Some browsers, mail programs and chats truncate longer links. */
 export const MAX_LINK_LENGTH = 8_000;
-/** Limit of the decompressed size, in bytes: a short link may expand to gigabytes. */
+/** The limit for the decompressed size, because even a short link can expand enormously. */
 const MAX_DECODED = 1_000_000;
 
-/** A lesson's file. */
+/** A lesson file, with its name and its TOML text. */
 export interface LessonFile {
   readonly name: string;
   readonly toml: string;
 }
 
-/** Return `shared` as deflated JSON in URL-safe base64. */
+/** Encode a run or a lesson for a link, as JSON that is compressed with deflate and then encoded as URL-safe base64. */
 export async function encodeLink(shared: SharedRun | LessonFile): Promise<string> {
   const stream = new Blob([JSON.stringify(shared)]).stream().pipeThrough(new CompressionStream("deflate-raw"));
   const bytes = new Uint8Array(await new Response(stream).arrayBuffer());
@@ -41,13 +42,13 @@ export async function encodeLink(shared: SharedRun | LessonFile): Promise<string
   return btoa(letters).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 }
 
-/** Decode a run from `encodeLink`; null if the text is damaged or contains something else. */
+/** Decode a run that `encodeLink` has encoded. Resolves to null if the text is damaged or is not a run. */
 export const decodeRun = (text: string): Promise<SharedRun | null> => decode(text, "name", "conf", "view");
 
-/** Decode a lesson from `encodeLink`, or return null. */
+/** Decode a lesson that `encodeLink` has encoded. Resolves to null if the text is damaged or is not a lesson. */
 export const decodeLesson = (text: string): Promise<LessonFile | null> => decode(text, "name", "toml");
 
-/** Decode an object with these fields, all of them strings; null if the text does not contain one. */
+/** Decode an object from a link. Resolves to null unless it has all `fields` and all its values are strings. */
 async function decode<T extends object>(text: string, ...fields: (keyof T & string)[]): Promise<T | null> {
   try {
     const letters = atob(text.replaceAll("-", "+").replaceAll("_", "/"));

@@ -1,10 +1,10 @@
 <script module lang="ts">
-  /** The access token of a shared server. It is kept in the tab's session storage. */
+  /** The dialog that prompts for the access token of a shared server. The token is kept in session storage. */
   import { guestHeader } from "./guestKey";
 
   const STORAGE_KEY = "token";
 
-  /** The open dialog; all requests that need the token wait for the same one. */
+  /** The result of the open dialog, if any. All requests that need the token wait for the same dialog. */
   let pending: { readonly answer: Promise<boolean>; readonly done: (entered: boolean) => void } | null =
     $state.raw(null);
 
@@ -12,13 +12,13 @@
 
   export const forgetToken = (): void => sessionStorage.removeItem(STORAGE_KEY);
 
-  /** The headers that tell the server who asks. */
+  /** Return the HTTP headers that identify the user: the guest key and, if there is one, the access token. */
   export const credentials = (): Record<string, string> => ({
     ...guestHeader(),
     ...(token() ? { Authorization: `Bearer ${token()}` } : {}),
   });
 
-  /** Ask the user for the token; resolves to false if the dialog was closed without one. */
+  /** Prompt the user for the token. Resolves to false if the user closes the dialog without entering one. */
   export function askToken(): Promise<boolean> {
     if (!pending) {
       let done = (_: boolean) => {};
@@ -28,7 +28,7 @@
     return pending.answer;
   }
 
-  /** Move the token of a link (`#token=…`) from the address bar, where others could read it, to the session storage. */
+  /** Move a token in the URL (`#token=…`) to session storage, so that others cannot read it in the address bar. */
   export function takeToken(): void {
     const here = new URL(location.href);
     const hash = new URLSearchParams(here.hash.slice(1));
@@ -47,7 +47,7 @@
   let entered = $state("");
 
   function close(with_: boolean) {
-    if (!with_) forgetToken(); // it was wrong, and would bar a guest
+    if (!with_) forgetToken(); // A wrong token would also block what guests may do.
     pending?.done(with_);
     pending = null;
     entered = "";

@@ -1,32 +1,43 @@
-/** What became of the faults that a person injected: when the group had recovered, and one sentence about it. */
+/** Detects when the peers have recovered from the user's injected faults, and describes the effects of those faults. */
 import type { ActionInfo, Check, Comparison, Mark, PropertyChange } from "../wire";
 import { groupBy } from "./attributes";
 import { propertiesAt } from "./history";
 import { isUnanswered } from "./operations";
 import { joinWords, namePeers, plural } from "./phrasing";
 
-/** Faults that were injected so close together that they have one aftermath. */
+/** Injected faults that are so close in time that their effects are reported together. `first` and `last` are ticks. */
 export interface Intervention {
   readonly first: number;
   readonly last: number;
   readonly faults: readonly ActionInfo[];
 }
 
-/** Ticks that a fault gets to show its effect: a silent peer is removed after T_cleanup, and its keys are copied then. */
+/**
+ * Return how many ticks a fault needs to show its effect: `t_cleanup` to remove a silent peer, plus time to copy keys.
+ */
 export const patienceOf = ({ t_cleanup }: { t_cleanup: number }): number => t_cleanup + 10;
-/** No aftermath is shorter: an operation may still time out. */
+/** The minimum number of ticks to wait after a fault, because an operation may still time out. */
 const MIN_TICKS = 10;
-/** A group that has not recovered after this many times that patience is not waited for. */
+/** We stop waiting for recovery after this many times the result of `patienceOf`. */
 const MAX_PATIENCES = 4;
 
-/** Return the last intervention that snapshot `now` contains; null: there is none. */
+/**
+ * Return the last series of injected faults before snapshot `now`, or null if there is none.
+ *
+ * Faults belong to the same series if each is at most `patience` ticks after the previous one.
+ */
 export function interventionAt(injected: readonly ActionInfo[], now: number, patience: number): Intervention | null {
   const all = injected.filter(({ tick, is_fault }) => tick < now && is_fault);
   const faults = all.slice(all.findLastIndex(({ tick }, i) => !i || tick - all[i - 1]!.tick > patience));
   return faults.length ? { first: faults[0]!.tick, last: faults.at(-1)!.tick, faults } : null;
 }
 
-/** Return the first snapshot, up to `now`, in which the aftermath of a fault in tick `last` is over; null: it lasts. */
+/**
+ * Return the first snapshot in which the group has settled after a fault in tick `last`, or null if none up to `now`.
+ *
+ * The group has settled when the fault has had up to `patience` ticks to show its effect, and no checked property is
+ * still undecided. After `MAX_PATIENCES * patience` ticks, it counts as settled in any case.
+ */
 export function settledAt(
   last: number,
   properties: readonly PropertyChange[],
@@ -35,7 +46,7 @@ export function settledAt(
 ): number | null {
   const [earliest, latest] = [last + MIN_TICKS, last + MAX_PATIENCES * patience];
   const changes = properties.filter(({ tick, kind }) => tick > last && tick < latest && kind !== "unchecked");
-  // Once the member lists have been wrong, the fault has shown its effect, and needs no more patience.
+  // Once the member lists are wrong, the fault has taken effect, so we need not wait the full `patience`.
   const struck = changes.find(({ name, standing }) => name === "completeness" && standing === "open")?.tick ?? Infinity;
   const since = Math.max(earliest, Math.min(struck, last + patience));
   const candidates = [since, ...new Set(changes.map(({ tick }) => tick).filter((tick) => tick > since))];
@@ -49,16 +60,16 @@ export function settledAt(
 
 export interface AftermathInput {
   readonly intervention: Intervention;
-  /** The snapshot up to which the recovery of the group counts, and whether it is over by then. */
+  /** The last snapshot to consider for the group's recovery. `isOver` is true if the group has settled by then. */
   readonly until: number;
   readonly isOver: boolean;
   readonly marks: readonly Mark[];
   readonly properties: readonly PropertyChange[];
-  /** The run (b) beside the same run without the intervention (a); null: not known. */
+  /** Compares the run (`b`) with the same run without the faults (`a`). It is null if not available. */
   readonly comparison: Pick<Comparison, "operations" | "checks" | "marks_a" | "marks_b"> | null;
-  /** The checks that have failed, and whether more may; null: the intervention cannot change a grade. */
+  /** The failed checks, and whether the grade is final. It is null if the faults cannot affect a grade. */
   readonly grade: { readonly failed: readonly Check[]; readonly isFinal: boolean } | null;
-  /** The snapshot at the cursor, if comparison and grade look ahead of it. */
+  /** The snapshot at the cursor. It is only set if `comparison` and `grade` include later ticks. */
   readonly aheadOf?: number | undefined;
 }
 
@@ -67,10 +78,10 @@ const VIOLATIONS: Readonly<Record<string, string>> = {
   consistency: "a client got a wrong answer",
   accuracy: "live peers were taken for dead",
 };
-/** Deeds that a sentence names; it counts the others. */
+/** The maximum number of kinds of faults, or of ticks, that the sentence lists. More are summarised. */
 const MAX_DEEDS = 3;
 
-/** Such as "crashed peers 3 and 5 and split the network". */
+/** Describe what the user did, such as "crashed peers 3 and 5 and split the network". */
 function describeDeeds(faults: readonly ActionInfo[]): string {
   const alike = [...groupBy(faults, ({ deed, words }) => deed || words).values()];
   if (alike.length > MAX_DEEDS) return `injected ${faults.length} faults`;
@@ -79,11 +90,11 @@ function describeDeeds(faults: readonly ActionInfo[]): string {
   return joinWords(alike.map(describe));
 }
 
-/** Return the failed checks that have more points without the intervention. */
+/** Return the failed checks that would have earned more points without the injected faults. */
 export const checksLost = ({ comparison, grade }: Pick<AftermathInput, "comparison" | "grade">): Check[] =>
   grade?.failed.filter(({ id }) => comparison?.checks.some(({ check, a, b }) => check === id && a > b)) ?? [];
 
-/** What the group did about the faults. */
+/** Return clauses that say when the crashed peers were removed, and when the missing copies were restored. */
 function recovery({ intervention: { first, last }, until, marks, properties }: AftermathInput): string[] {
   const later = (tick: number) => `${plural(tick - last, "tick")} later`;
   const since = marks.filter(({ tick }) => tick >= first && tick < until);
@@ -94,7 +105,7 @@ function recovery({ intervention: { first, last }, until, marks, properties }: A
   if (crashed.length && removals.length === crashed.length && removals.at(-1)!.tick > last)
     facts.push(`all had removed ${crashed.length > 1 ? "them" : "it"} ${later(removals.at(-1)!.tick)}`);
 
-  // Missing copies count only if they went missing with the faults, and no crash of the scenario has added to them.
+  // Report missing copies only if the injected faults caused them, and no crash in the scenario added to them.
   const changes = properties.filter(({ tick, kind }) => tick > first && tick <= until && kind !== "unchecked");
   const copies = changes.filter(({ name }) => name === "replicas");
   const isOwn = copies.some(({ tick, standing }) => tick <= last + 1 && standing !== "holds");
@@ -108,7 +119,7 @@ function recovery({ intervention: { first, last }, until, marks, properties }: A
   return facts;
 }
 
-/** What clients and guarantees have suffered before a snapshot, and would not have without the faults. */
+/** Return clauses about the violations and unanswered operations that the faults caused before snapshot `before`. */
 function harm(
   { operations, marks_a, marks_b }: NonNullable<AftermathInput["comparison"]>,
   before = Infinity,
@@ -127,7 +138,11 @@ function harm(
   ];
 }
 
-/** Return the sentence. It blames the faults only for what does not happen without them. */
+/**
+ * Summarise in one sentence what the user's faults did. `isBad` is true if they cost points, answers or guarantees.
+ *
+ * The faults are only blamed for harm that does not also occur in the run without them.
+ */
 export function describeAftermath(input: AftermathInput): { text: string; isBad: boolean } {
   const { intervention, comparison, grade, isOver, aheadOf } = input;
   const { first, last, faults } = intervention;
@@ -138,7 +153,7 @@ export function describeAftermath(input: AftermathInput): { text: string; isBad:
       : `at tick${ticks.length > 1 ? "s" : ""} ${joinWords(ticks)}`;
   const [harmed, lost] = [comparison ? harm(comparison, aheadOf) : [], checksLost(input)];
   const isBad = lost.length + harmed.length > 0;
-  // How the group recovered would bury the harm.
+  // If there was harm, details of the recovery would only distract from it.
   const facts = isBad ? harmed : recovery(input);
   const points = lost.reduce((sum, check) => sum + check.max - check.points, 0);
   if (lost.length)

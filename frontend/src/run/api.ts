@@ -1,4 +1,4 @@
-/** The server's REST interface as typed functions. They raise `ApiError`, whose problem can be shown to the user. */
+/** Typed functions for the server's REST API. They throw `ApiError`, whose `problem` can be shown to the user. */
 import type {
   BranchBody,
   CheckedConf,
@@ -56,13 +56,15 @@ async function call<T>(path: string, init: RequestInit = {}): Promise<T> {
   return (await answer.json().catch(() => null)) as T; // the body may be empty
 }
 
-/** By the id of a run, whether this page has deleted it. The run stays open until then, and goes on asking. */
+/**
+ * For each run id, whether this page's deletion succeeded. The run stays open meanwhile, so its requests wait for this.
+ */
 const deletions = new Map<string, Promise<boolean>>();
 
-/** The queries about runs that have no response yet, with the id of each run. */
+/** The pending GET requests about runs, each with the id of its run. */
 const openQueries = new Map<AbortController, string>();
 
-/** Return a successful response; raises `ApiError` for others. */
+/** Send a request to `/api` + `path`, prompting for the token if needed. Throws `ApiError` if the request fails. */
 export async function fetchResponse(path: string, init: RequestInit = {}): Promise<Response> {
   const run = /^\/runs\/(\w+)/.exec(path)?.[1] ?? "";
   const deletion = deletions.get(run);
@@ -89,13 +91,13 @@ export async function fetchResponse(path: string, init: RequestInit = {}): Promi
   return fetchResponse(path, init);
 }
 
-/** After a refusal, ask for the token if that can help; otherwise raise `ApiError`. `sent`: the request's headers. */
+/** Handle a failed response. Returns if the user has entered a token for a retry, and throws `ApiError` otherwise. */
 async function prepareRetry(
   { status, statusText }: Pick<Response, "status" | "statusText">,
   body: unknown,
   sent: object,
 ): Promise<void> {
-  // The server answers every refusal with a problem, so any other body comes from a proxy.
+  // Our server sends a `Problem` with every error, so any other body must come from a proxy.
   if (isProblem(body)) {
     if (status === UNAUTHORIZED && (await askToken())) return;
     throw new ApiError(userMessage(body));
@@ -121,18 +123,19 @@ const TOKEN_REPLACES_LOGIN =
 /** Status of a request without a valid token. */
 export const UNAUTHORIZED = 401;
 
-/** Whether the server has given this reason for a refusal; see `ProblemKind` in its `problems.py`. */
+/** Return whether a problem is of the given kind, such as "ended". `ProblemKind` in `problems.py` lists the kinds. */
 export const isOfKind = ({ type }: Problem, kind: string): boolean => type.endsWith(`:${kind}`);
 
-/** A guest tried to change what belongs to another. */
+/** Return whether a request was rejected because a guest tried to change something that belongs to someone else. */
 export const isNotYours = (answer: Problem): boolean => isOfKind(answer, "not-yours");
 
-/** Replace the server's text about a missing token, which is written for programs. */
+/** Return `answer` for display. The server's error about a missing token is replaced by a text for end users. */
 export const userMessage = (answer: Problem): Problem =>
   answer.status === UNAUTHORIZED
     ? { ...answer, title: "Not for guests", detail: "This needs the server's token, and none was entered." }
     : answer;
 
+/** Create a `Problem` for an error that the page detects itself. `status` is 0 if no HTTP status applies. */
 export const problem = (status: number, title: string, detail: string): Problem => ({
   type: "about:blank",
   status,
@@ -153,7 +156,7 @@ const withJson = (method: string, body: unknown): RequestInit => ({
   body: JSON.stringify(body),
 });
 
-/** Pass on each line of JSON in an answer as it arrives. */
+/** Send a request whose response has one JSON value per line, and call `onLine` with each value as it arrives. */
 async function stream<T>(path: string, init: RequestInit, onLine: (value: T) => void): Promise<void> {
   const { body } = await fetchResponse(path, init);
   const reader = body!.pipeThrough(new TextDecoderStream()).getReader();
@@ -167,7 +170,7 @@ async function stream<T>(path: string, init: RequestInit, onLine: (value: T) => 
 
 const INPUT = /^\s*\{.*"event": ?"(RunStarted|ActionApplied)"/;
 
-/** Return the text of a scenario unchanged; of a recording, which may be much larger, only the run's inputs. */
+/** Reduce the text of a recording to the lines that define the run's inputs. Any other text is returned unchanged. */
 export const inputsOf = (text: string): string =>
   INPUT.test(text)
     ? text
@@ -176,10 +179,10 @@ export const inputsOf = (text: string): string =>
         .join("\n")
     : text;
 
-/** Return the start of a name. Unlike `slice`, this never cuts a character in two. */
+/** Truncate `name` to at most `characters` code points. Unlike `slice`, this never splits a surrogate pair. */
 export const shortName = (name: string, characters: number): string => [...name].slice(0, characters).join("");
 
-/** Return `name`, with a number appended if it is taken. */
+/** Return `name` if it is not in `taken`, and otherwise the first free name among `name-2`, `name-3` and so on. */
 export function freeName(name: string, taken: ReadonlySet<string>): string {
   for (let n = 2, free = name; ; n++) {
     if (!taken.has(free)) return free;
@@ -193,7 +196,7 @@ export const readScenarios = (): Promise<ScenarioInfo[]> => call("/scenarios");
 export const storeScenario = (name: string, text: string): Promise<ScenarioInfo> => post("/scenarios", { name, text });
 /** Parse a scenario and return its problems by line. */
 export const checkText = (name: string, text: string): Promise<CheckedConf> => post("/scenarios/check", { name, text });
-/** Tell what a file is, and decode it. */
+/** Upload a file so that the server detects its kind and decodes its text. */
 export function recognizeFile(file: File): Promise<RecognizedFile> {
   const body = new FormData();
   body.append("file", file);
@@ -205,7 +208,7 @@ export const readLessons = (): Promise<LessonInfo[]> => call("/lessons");
 export const readLesson = (name: string): Promise<Lesson> => call(`/lessons/${encodeURIComponent(name)}`);
 /** Load a custom lesson from the text of its file. */
 export const playLesson = (name: string, text: string): Promise<Lesson> => post("/lessons", { name, text });
-/** Check a lesson's file, given as text or as values; null: the server's lesson of that name. */
+/** Validate a lesson file, given as text or as parsed values. If `file` is null, the server's lesson `name` is used. */
 export const editLesson = (name: string, file: string | LessonSource | null): Promise<EditedLesson> =>
   post("/lessons/edit", { name, file });
 
@@ -224,10 +227,10 @@ export const resumeRun = (id: string): Promise<RunInfo> => post(runAt(id, "resum
 export const stepRun = (id: string, ticks: number): Promise<RunInfo> => post(runAt(id, "step"), { ticks });
 export const setSpeed = (id: string, speed: number): Promise<RunInfo> => post(runAt(id, "speed"), { speed });
 export const labelRun = (id: string, label: string): Promise<RunInfo> => send("PATCH", runAt(id), { label });
-/** Delete a run, and return what it takes to start it again. */
+/** Delete a run, and return its last `RunInfo`, from which it can be started again. */
 export function deleteRun(id: string): Promise<RunInfo> {
   const deleted = readRun(id).then(async (info) => {
-    // The deletion could overtake these queries, and the server would then refuse them.
+    // Abort the pending requests about the run. The server would reject any that arrive after the deletion.
     for (const [query, run] of openQueries) if (run === id) query.abort();
     await call(runAt(id), { method: "DELETE" });
     return info;
@@ -239,7 +242,7 @@ export function deleteRun(id: string): Promise<RunInfo> {
 }
 export const compareRuns = (a: string, b: string): Promise<Comparison> =>
   call(runAt(a, `compare/${encodeURIComponent(b)}`));
-/** Fetch one topic about a run. */
+/** Fetch one topic about a run, such as its grade or its messages. `query` is a URL query string. */
 export const fetchTopic = <T extends Topic>(
   id: string,
   topic: T,
@@ -250,16 +253,16 @@ export const fetchTopic = <T extends Topic>(
 /** Fetch the story of a run. The server sends it several times, each time with more detail. */
 export const readStory = (id: string, onProgress: (story: Lesson) => void, signal: AbortSignal): Promise<void> =>
   stream(runAt(id, "story"), { signal }, onProgress);
-/** Fetch the story of a run as the text of a lesson's file. */
+/** Fetch the story of a run as the text of a lesson file. */
 export const readLessonText = (id: string): Promise<string> =>
   fetchResponse(runAt(id, "lesson.toml")).then((answer) => answer.text());
-/** URL of a file of a run. */
+/** Return the download URL of one of a run's files, such as `dbg.log`. */
 export const fileOf = (id: string, name: string): string => `${ROOT}/api${runAt(id, name)}`;
 
 // --- users' nodes ---
 
 export const readFiles = (): Promise<ServedFileList> => call("/files");
-/** Play a run anew with the served files as they are now. */
+/** Run the same scenario again with the current contents of the served files. */
 export const renewRun = (id: string): Promise<RunInfo> => post(runAt(id, "renew"), {});
 export const readDeterminism = (id: string): Promise<Determinism> => call(runAt(id, "determinism"));
 export const readReview = (id: string): Promise<Remarks> => call(runAt(id, "review"));
@@ -268,10 +271,10 @@ export const readVariables = (id: string, query: string, signal: AbortSignal): P
 export const prepareDebugger = (id: string): Promise<DebugCommand> => post(runAt(id, "debug"), {});
 export const readCourseOf = (node: string): Promise<NodeScenario[]> =>
   call(`/nodes/${encodeURIComponent(node)}/course`);
-/** The points of a node in the course's scenarios, and what to mend next. */
+/** Fetch a node's points in the course's scenarios, and advice on what to fix next. */
 export const readStanding = (node: string): Promise<Standing> => call(`/nodes/${encodeURIComponent(node)}/standing`);
 export const readExercises = (): Promise<Exercise[]> => call("/exercises");
-/** Check the served node against a step, counted from 1. */
+/** Check the served node against one step of an exercise. Steps are numbered from 1. */
 export const checkStep = (exercise: string, step: number): Promise<StepResult> =>
   post(`/exercises/${exercise}/check`, { step });
 
@@ -279,7 +282,7 @@ export const checkStep = (exercise: string, step: number): Promise<StepResult> =
 
 export const startHunt = (hunt: StartHuntBody): Promise<Hunt> => post("/hunts", hunt);
 export const readHunt = (job: string): Promise<Hunt> => call(`/hunts/${job}`);
-/** Cancel a search, unless it has ended. The request is sent even if the page is being closed. */
+/** Cancel a failure search, unless it has ended. The request is sent even if the page is being closed. */
 export const endHunt = (job: string): Promise<null> => call(`/hunts/${job}`, { method: "DELETE", keepalive: true });
 
 // --- experiments and the classroom ---
@@ -293,7 +296,7 @@ export const openLecture = (title: string): Promise<Lecture> => post("/lectures"
 export const readLecture = (code: string): Promise<Lecture> => call(`/lectures/${code}`);
 export const showQuestion = (code: string, wall: ShowQuestionBody): Promise<Lecture> =>
   post(`/lectures/${code}/show`, wall);
-/** Store the file of a lesson under a short address. */
+/** Store a lesson file on the server, so that it can be shared with a short link. */
 export const shareLesson = (name: string, text: string): Promise<SharedLesson> =>
   post("/shared-lessons", { name, text });
 
@@ -306,17 +309,17 @@ export const cancelProgramGrading = (job: string): Promise<null> => call(`/grade
 export const readReport = (of: "grade-log" | "grade-program", id: string, file: string): Promise<Blob> =>
   fetchResponse(`/${of}/${encodeURIComponent(id)}/${file}`).then((answer) => answer.blob());
 export const readGrading = (id: string): Promise<LogGrading> => call(`/grade-log/${encodeURIComponent(id)}`);
-/** Replace what staff have decided about a class. */
+/** Replace the staff's decisions about the graded class `id`, and return the updated grading. */
 export const chooseForClass = (id: string, choices: StaffChoices): Promise<LogGrading> =>
   post(`/grade-log/${encodeURIComponent(id)}/choices`, choices);
-/** Fetch the whole log behind a replay. */
+/** Fetch the whole `dbg.log` that the replay with this id was built from. */
 export const readLog = (replay: string): Promise<Blob> =>
   fetchResponse(runAt(replay, "dbg.log")).then((answer) => answer.blob());
-/** Fetch lines `from` to `to` (from 1, inclusive) of the log behind a replay. */
+/** Fetch lines `from` to `to`, inclusive, of the log that a replay was built from. Lines are numbered from 1. */
 export const readLines = (replay: string, from: number, to: number): Promise<LogLines> =>
   call(`/logs/${encodeURIComponent(replay)}/lines?from=${from}&to=${to}`);
 
-/** Upload files to `path`. `onProgress` receives the share that has been sent, from 0 to 1. */
+/** Upload files to `path`. `onProgress` is called with the fraction that has been sent, from 0 to 1. */
 export function sendFiles<T>(
   path: string,
   form: FormData,
@@ -324,7 +327,7 @@ export function sendFiles<T>(
   signal: AbortSignal,
 ): Promise<T> {
   if (IS_SITE) {
-    onProgress(1); // nothing travels
+    onProgress(1); // The engine runs in the browser, so there is no upload.
     return call(path, { method: "POST", body: form, signal });
   }
   // `fetch` does not report the progress of an upload.

@@ -1,26 +1,27 @@
-/** The attributes of users' nodes: over time, at a snapshot, and which of them tell most. */
+/** Reads the attributes of a user's node, such as `role` or `term`, and chooses which of them to show on the ring. */
 import { type AttributeChange, ROLE_ATTRIBUTES, type Snapshot, TERM_ATTRIBUTES } from "../wire";
 
-/** One attribute of all peers over time. */
+/** The history of one attribute on all peers. */
 export interface Track {
   readonly name: string;
-  /** By peer, in order of time. */
+  /** The changes of the attribute for each peer number, oldest first. */
   readonly changes: ReadonlyMap<number, readonly AttributeChange[]>;
-  /** Its values, numbered as they first appear; empty if all are numbers. */
+  /** Maps each value's text to an index, in order of first appearance. It is empty if all values are numbers. */
   readonly words: ReadonlyMap<string, number>;
-  /** It has had more than one value. */
+  /** Whether the attribute has had more than one value. */
   readonly varies: boolean;
-  /** Its changes are missing from this tick on. */
+  /** The tick from which changes were no longer recorded, or Infinity if all were recorded. */
   readonly until: number;
 }
 
-/** A value as Python writes it. */
+/** Format a value as Python prints it, such as `True` or `None`. */
 export const valueText = (value: AttributeChange["value"]): string =>
   value === true ? "True" : value === false ? "False" : String(value ?? "None");
 
+/** Shorten `text` to at most `maxLength` characters, ending with "…" if it was cut. */
 export const clip = (text: string, most: number): string => (text.length > most ? `${text.slice(0, most - 1)}…` : text);
 
-/** Look up a user's word, which may be `constructor`. */
+/** Look up a name that the user chose. Inherited properties, such as `constructor`, are ignored. */
 const entry = <T>(record: Readonly<Record<string, T>> | undefined, name: string): T | undefined =>
   record && Object.hasOwn(record, name) ? record[name] : undefined;
 
@@ -38,7 +39,11 @@ const isSize = ({ name }: Track): boolean => name.startsWith("len(");
 export const isRole = ({ name, words }: Track): boolean => words.size > 0 && ROLE_ATTRIBUTES.includes(name);
 const hasMeaning = (track: Track): boolean => isRole(track) || TERM_ATTRIBUTES.includes(track.name);
 
-/** Return the attributes that have had a value: role and term, then those that vary, then constants. */
+/**
+ * Group `changes` into one history per attribute, omitting attributes that were always None.
+ *
+ * Role and term come first, then attributes that vary, and then constants. `cutOff` gives each track's `until`.
+ */
 export function tracksOf(changes: readonly AttributeChange[], cutOff: Readonly<Record<string, number>>): Track[] {
   const tracks = [...groupBy(changes, ({ name }) => name)].flatMap(([name, some]): Track[] => {
     const values = [...new Set(some.map(({ value }) => value))].filter((value) => value !== null);
@@ -55,17 +60,17 @@ export function tracksOf(changes: readonly AttributeChange[], cutOff: Readonly<R
   return tracks.sort((a, b) => rank(a) - rank(b));
 }
 
-/** Names to write on the ring until the user chooses. */
+/** Return the names of up to two attributes to show on the ring by default, preferring the role and the term. */
 export const tellingNames = (tracks: readonly Track[]): string[] =>
   tracks
     .filter((track) => hasMeaning(track) || (track.varies && !isSize(track)))
     .slice(0, 2)
     .map(({ name }) => name);
 
-/** Names of all attributes in a snapshot. */
+/** Return the names of all attributes that any peer has in the snapshot. */
 export const attributeNames = ({ attributes }: Snapshot): string[] => [...new Set(attributes.flatMap(Object.keys))];
 
-/** Return an attribute of a peer, if it has it. Sizes, such as `len(log)`, are only in `tracks`. */
+/** Return a peer's attribute value as text, or undefined if it has none. Sizes such as `len(log)` need `tracks`. */
 export function attributeAt(
   shown: Snapshot,
   peer: number,
@@ -80,7 +85,7 @@ export function attributeAt(
     ?.value?.toString();
 }
 
-/** Return the peers that have an attribute, by its value. */
+/** Group the peers that have the attribute `name` by its value, as [value, peer numbers] pairs. */
 export function peersByValue(shown: Snapshot, name: string, tracks: readonly Track[] = []): [string, number[]][] {
   const groups = groupBy(
     shown.peers.map(({ peer }) => peer),
@@ -89,13 +94,13 @@ export function peersByValue(shown: Snapshot, name: string, tracks: readonly Tra
   return [...groups].filter((group): group is [string, number[]] => group[0] !== undefined);
 }
 
-/** Such as `term 3`; empty if the peer has none. */
+/** Return the name and value of a peer's term attribute, such as `term 3`, or "" if it has none. */
 export function termOf(shown: Snapshot, peer: number): string {
   const name = TERM_ATTRIBUTES.find((name) => attributeAt(shown, peer, name) !== undefined);
   return name ? `${name} ${attributeAt(shown, peer, name)}` : "";
 }
 
-/** Return the peers whose `role` is leader; null if the peers elect none. */
+/** Return the peers whose attribute named `role` is "leader", or null if no peer is a leader, follower or candidate. */
 export function leadersOf(shown: Snapshot, role: string | undefined): number[] | null {
   const groups = role ? peersByValue(shown, role) : [];
   if (!groups.some(([word]) => /^(leader|follower|candidate)$/i.test(word))) return null;

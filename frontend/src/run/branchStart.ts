@@ -1,16 +1,16 @@
-/** What a run hands to the branch that the page opens next, so that the page does not go blank in between. */
+/** Passes initial data from a run to its new branch, so that the page does not go blank while the branch loads. */
 import type { ActionInfo, RunGrade, RunInfo, Snapshot } from "../wire";
 import { operationsAt } from "./history";
 import { emptyModel, type RunModel } from "./runModel";
 
 export interface BranchStart {
-  /** Shown until the first frame of the branch arrives. */
+  /** The model to show until the first frame of the branch arrives. */
   readonly model: RunModel;
-  /** See `Playback`. */
+  /** The injected action after whose effects the branch should pause, if any. */
   readonly awaited: ActionInfo | null;
 }
 
-/** Return the model of a branch: the past that it shares with `parent`, and the snapshot and grade at the fork. */
+/** Return a branch's initial model: the history that it shares with `parent`, and the snapshot and grade to show. */
 export function modelOfBranch(
   parent: RunModel,
   info: RunInfo,
@@ -22,7 +22,7 @@ export function modelOfBranch(
   return {
     ...emptyModel(info.id),
     info,
-    // The cursor may have moved on while the branch was made.
+    // The cursor may have moved past the fork while the branch was being created.
     live: live && live.tick <= fork ? live : null,
     grade: grade && grade.tick <= fork ? grade : null,
     marks: shared(parent.marks),
@@ -33,14 +33,15 @@ export function modelOfBranch(
   };
 }
 
-/** The router stands between the two runs and carries only a URL, so the start waits here. */
+/** The router only passes a URL from one run to the next, so the data is kept here in between. */
 let waiting: BranchStart | null = null;
 
+/** Store the initial data of a branch until the branch's `Run` calls `takeBranchStart`. */
 export function leaveBranchStart(start: BranchStart): void {
   waiting = start;
 }
 
-/** Return the start that was left for `run`; null: there is none. Any other is dropped. */
+/** Clear the stored initial data, and return it if it belongs to the run with id `run`. Otherwise return null. */
 export function takeBranchStart(run: string): BranchStart | null {
   const start = waiting?.model.run === run ? waiting : null;
   waiting = null;

@@ -1,4 +1,4 @@
-/** How a run that has passed can be made to fail. */
+/** Suggests a fault with which the user can make a passing run fail. */
 import type { Suggestion } from "../routing/routes";
 import type { OperationView, RunGrade, RunInfo } from "../wire";
 import { meaningOf } from "./operations";
@@ -6,16 +6,21 @@ import { conceptsOf } from "./node";
 import { quote } from "./peerActions";
 
 export interface Challenge {
-  /** The snapshot to go back to. */
+  /** The snapshot at which the fault should be injected. */
   readonly tick: number;
   readonly key: string | null;
   readonly suggestion: Suggestion;
 }
 
-/** Ticks before the operation: too few for the others to notice the crashes and to repair the key. */
+/** The replicas crash this many ticks before the operation, which is too soon for other peers to repair the key. */
 const HEAD_START = 5;
 
-/** Return a way to take the quorum from the tested key; in a graded run that tests no key, to keep peers from joining. */
+/**
+ * Suggest a fault that should make the run fail, or return null if there is none to suggest.
+ *
+ * The fault crashes enough replicas of the tested key to leave it without a quorum. In a membership test, or a graded
+ * run that tests no key, it cuts off the introducer instead, so that peers cannot join.
+ */
 export function challengeOf(info: RunInfo, operations: readonly OperationView[], grade: RunGrade): Challenge | null {
   const { tested_key: key, replicas, read_quorum, write_quorum, peers } = info;
   const cut = { text: "Cut off peer 1, through which the others join", line: "CUT BETWEEN 1 AND OTHERS" };

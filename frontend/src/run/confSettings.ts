@@ -1,8 +1,8 @@
-/** Settings in the text of a `.conf`. */
+/** Reads and changes settings in the text of a scenario (`.conf`) file. */
 
 export const namesNode = (text: string): boolean => /^[ \t]*NODE[ \t]*:/im.test(text);
 
-/** Return the text with a setting changed, or added below its node or else at the top. */
+/** Return the scenario text with `setting` set to `value`. A new setting goes below the `NODE` line or at the top. */
 export function withSetting(text: string, setting: string, value: string): string {
   const line = `${setting}: ${value}`;
   const found = new RegExp(`^[ \\t]*${setting}[ \\t]*:.*$`, "im");

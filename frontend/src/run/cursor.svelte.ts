@@ -1,10 +1,10 @@
-/** The time cursor: shared by a run and by two runs side by side. */
+/** The time cursor, which selects the snapshot on screen. Snapshot n is the state after n ticks. */
 import { lastTickOf, snapshotAfter } from "../routing/routes";
 import { Zoom } from "../ui/zoom.svelte";
 import { MAX_PACE, USUAL_QUIET_TICKS } from "../wire";
 import { type MarkKind, nextSnapshot, previousSnapshot } from "./history";
 
-/** Speeds in ticks per second, slower where events happen; 0: as fast as possible. */
+/** The playback speeds in ticks per second, where 0 means as fast as possible. Playback slows down after events. */
 export const SPEEDS: readonly (readonly [speed: number, name: string])[] = [
   [5, "slow"],
   [20, "normal"],
@@ -13,41 +13,43 @@ export const SPEEDS: readonly (readonly [speed: number, name: string])[] = [
 ];
 export const NORMAL = SPEEDS[1]![0];
 
-/** Ticks on the time axis at the highest zoom. */
+/** The number of ticks that the time axis shows when fully zoomed in. */
 const FEWEST_TICKS = 10;
 
+/** Moves through snapshots by stepping, jumping and replaying. Both `Run` and the comparison of two runs extend it. */
 export abstract class Cursor {
-  /** The page advances the cursor. */
+  /** Whether the page is replaying, that is, advancing the cursor through existing snapshots. */
   playing = $state(false);
-  /** Kind of marks that the next and previous buttons and keys go to. */
+  /** The kind of timeline mark that the "next" and "previous" buttons and keys jump to. */
   jumpTo: MarkKind = $state("any");
 
-  /** Number of calls of `play`: only the last one moves the cursor. */
+  /** Counts the calls of `play`, so that an older animation loop stops when a newer one starts. */
   private playbacks = 0;
 
   /** Number of the snapshot that is shown or being fetched. */
   abstract readonly cursor: number;
-  /** Last tick in that snapshot: the one to display. */
+  /** The tick number to display, which is the last tick in the snapshot at the cursor. */
   get tick(): number {
     return lastTickOf(this.cursor);
   }
 
   /** Number of the last snapshot. */
   abstract readonly end: number;
-  /** Length of the time axis, and the part of it that the timeline and all charts show. */
+  /** The length of the time axis in ticks. */
   abstract readonly ticks: number;
+  /** The part of the time axis that the timeline and all charts show. */
   readonly zoom = new Zoom(() => [0, this.ticks], FEWEST_TICKS);
-  /** Show a snapshot by its number. */
+  /** Move the cursor to the snapshot with this number, without stopping a replay. */
   abstract seek(snapshot: number): void;
-  /** Ticks of all marks of a kind. */
+  /** Return the ticks of all timeline marks of the given kind. */
   protected abstract ticksOf(kind: MarkKind): readonly number[];
 
-  /** Like `cursor`, but up to date before the next frame is drawn: keys may repeat faster than frames. */
+  /** Like `cursor`, but updated at once, because key presses can repeat faster than animation frames. */
   protected get position(): number {
     return this.cursor;
   }
 
-  /** Pause and show a snapshot. */
+  /** Stop any replay, and move the cursor to snapshot `tick`. */
   goTo(tick: number): void {
     this.playing = false;
     this.seek(tick);
@@ -57,12 +59,12 @@ export abstract class Cursor {
     this.goTo(this.end);
   }
 
-  /** Show the last snapshot of the whole run, also if it has to be computed first. */
+  /** Show the final snapshot of the run, even if it has to be computed first. */
   skipToEnd(): void {
     this.goToEnd();
   }
 
-  /** Pause and show the first snapshot that contains `tick`. */
+  /** Stop any replay, and show the state at the end of `tick`. */
   goToMark(tick: number): void {
     this.goTo(snapshotAfter(tick));
   }
@@ -71,7 +73,7 @@ export abstract class Cursor {
     this.goTo(this.position + ticks);
   }
 
-  /** Go to the next (1) or previous (-1) mark of a kind. */
+  /** Stop any replay, and jump to the next (1) or previous (-1) timeline mark of the given kind. */
   toMark(direction: 1 | -1, kind: MarkKind = this.jumpTo): void {
     const to = (direction > 0 ? nextSnapshot : previousSnapshot)(this.ticksOf(kind), this.position);
     this.playing = false;
@@ -84,9 +86,9 @@ export abstract class Cursor {
   }
 
   /**
-   * Play from here at `speed` ticks per second, to the end.
+   * Replay from the cursor to the newest snapshot, at about `speed` ticks per second.
    *
-   * It slows down around events and speeds up between them, as the server does in a live run.
+   * The replay slows down after events and speeds up between them, as the server does in a live run.
    */
   play(speed: number): void {
     const eventful = new Set(this.ticksOf("any").map(snapshotAfter));
@@ -111,7 +113,7 @@ export abstract class Cursor {
     requestAnimationFrame(advance);
   }
 
-  /** Show the next snapshot while playing. */
+  /** Move the cursor to snapshot `due`. `play` calls this whenever the replay advances. */
   protected follow(due: number): void {
     this.seek(due);
   }

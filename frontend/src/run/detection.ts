@@ -1,4 +1,4 @@
-/** Who has noticed a crash: the live members that suspect the crashed peers, and those that have removed them. */
+/** Measures the progress of failure detection: how many live members suspect the crashed peers or have removed them. */
 import { NOT_LISTED, type PeerView, type PropertyChange, type Snapshot } from "../wire";
 import { ageOf, type DetectorLimits } from "./peers";
 import { plural } from "./phrasing";
@@ -7,31 +7,31 @@ export interface Detection {
   readonly crashed: readonly number[];
   /** The number of live members. */
   readonly observers: number;
-  /** Members that have removed all crashed peers. */
+  /** The number of members that have removed all crashed peers. */
   readonly removed: number;
-  /** Members that have noticed all crashes, but have not removed all of these peers yet. */
+  /** The number of members that have noticed all crashes, but have not removed all crashed peers yet. */
   readonly suspecting: number;
-  /** Some member has removed some of the crashed peers. */
+  /** Whether at least one member has removed at least one crashed peer. */
   readonly isRemoving: boolean;
-  /** By member, a few words such as "suspects 4". It is empty in a large group, and once all have removed them. */
+  /** A label for each member, such as "suspects 4". There are none in a large group, or once detection is complete. */
   readonly notes: ReadonlyMap<number, string>;
 }
 
-/** In a larger group, reading each member list in each frame would be slow, and the notes would be illegible. */
+/** The largest group whose member lists are read. With more peers, that would be slow and the labels illegible. */
 const MAX_READ_LISTS = 50;
 
-/** Return the crashed peers that a member still lists, and those of the last crash. */
+/** Return the crashed peers that some member still lists, together with the peers that crashed last. */
 export function recentlyCrashed(peers: readonly PeerView[]): PeerView[] {
   const crashed = peers.filter(({ state }) => state === "failed");
   const last = crashed.reduce((latest, { since }) => Math.max(latest, since), 0);
   return crashed.filter(({ known_by, since }) => known_by > 0 || since === last);
 }
 
-/** Return the first verdict by which every member listed every other. */
+/** Return the property change at which every member first listed all others, or undefined if that has not happened. */
 export const findAllJoined = (properties: readonly PropertyChange[]): PropertyChange | undefined =>
   properties.find(({ name, standing }) => name === "completeness" && standing === "holds");
 
-/** Return whether a peer crashed before all had joined. A member that does not list it may then never have known it. */
+/** Return whether any of these peers crashed before all peers had joined. Some members may never have listed it. */
 export function crashedWhileJoining(crashed: readonly PeerView[], properties: readonly PropertyChange[]): boolean {
   const joined = findAllJoined(properties);
   if (joined) return crashed.some(({ since }) => since < joined.tick);
@@ -41,7 +41,7 @@ export function crashedWhileJoining(crashed: readonly PeerView[], properties: re
 const nameFew = (peers: readonly number[]): string =>
   peers.length > 2 ? plural(peers.length, "peer") : peers.join(", ");
 
-/** Return how far the members have come with `crashed`; null if there is no crashed peer, or no member. */
+/** Count the members that suspect or have removed the `crashed` peers. Returns null if either group is empty. */
 export function findDetection(shown: Snapshot, crashed: readonly PeerView[], limits: DetectorLimits): Detection | null {
   const members = shown.peers.filter(({ state }) => state === "member");
   if (!crashed.length || !members.length) return null;
@@ -50,7 +50,7 @@ export function findDetection(shown: Snapshot, crashed: readonly PeerView[], lim
   const isRemoving = crashed.some(({ known_by }) => known_by < observers);
 
   if (shown.ages === null || shown.peers.length > MAX_READ_LISTS) {
-    // The crashed peer that the fewest have noticed stands for all.
+    // Without the member lists, we estimate from the crashed peer that the fewest members have noticed.
     const fewest = (count: (peer: PeerView) => number) => Math.max(0, Math.min(observers, ...crashed.map(count)));
     const removed = fewest(({ known_by }) => observers - known_by);
     const noticed = fewest(({ known_by, suspected_by }) => observers - known_by + suspected_by);

@@ -1,39 +1,40 @@
-/** The key that the ring follows: which one it is, and what each peer has of it. */
+/** The ring highlights the copies of one key, the *followed* key. This module picks that key and finds its copies. */
 import type { KeyView, OperationView, Repair, Snapshot } from "../wire";
 import { confirmedKeys } from "./history";
 import { meaningOf } from "./operations";
 import { crashedReplicas, isUp } from "./peers";
 import type { Side } from "./split";
 
-/** What one peer has of the key. `missing`: it is a replica without a copy; `gone`: it has crashed. */
+/** The state of a key on one peer. "missing" means a replica without a copy, and "gone" means a crashed peer. */
 export interface Copy {
   readonly peer: number;
   readonly state: "newest" | "stale" | "missing" | "gone";
-  /** null: there is none, or it is not known. */
+  /** The value of the copy, or null if there is no value or it is unknown. */
   readonly value: string | null;
 }
 
 export interface FollowedKey {
   readonly key: string;
-  /** `missing`: its storage was confirmed to a client, and no running peer has a copy. */
+  /** The key is "missing" if a client was told that it is stored, but no running peer has a copy. */
   readonly fate: "stored" | "missing" | "deleted";
-  /** The newest value in the whole group; null: there is none. */
+  /** The newest value on any running peer, or null if there is none. */
   readonly value: string | null;
-  /** On the ring, from 0 to 1; null: not known. */
+  /** The key's position on the ring, from 0 to 1, or null if it is unknown. */
   readonly position: number | null;
   readonly replicas: readonly number[];
   readonly copies: readonly Copy[];
   readonly repairs: readonly Repair[];
-  /** The peers to which a client wrote the newest value; empty: not known. */
+  /** The peers to which a client's operation wrote the newest value. The list is empty if they are unknown. */
   readonly writtenTo: readonly number[];
 }
 
-/** So many operations of one kind in one tick are a batch. */
+/** At least this many consecutive operations of the same kind in one tick count as a batch. */
 const BATCH = 8;
 
 /**
- * Return the key to follow unless a person picks one: the last that a client has used, else the one that the scenario
- * tests. A batch of operations, or an operation on a key that never existed, does not draw the eye away.
+ * Return the key to follow by default: the key that a client used last, or else `tested`, the scenario's test key.
+ *
+ * Batches of operations, and operations on keys that were never created, are ignored because they would distract.
  */
 export function usualKey(operations: readonly OperationView[], tested: string | null): string | null {
   const stored = new Set(operations.flatMap((one) => (meaningOf(one).needs_key ? [] : one.key)));
@@ -48,7 +49,7 @@ export function usualKey(operations: readonly OperationView[], tested: string | 
   return tested;
 }
 
-/** Return what `shown` tells about a key; null: nothing, as before it is created. */
+/** Return the state and the copies of the key `name` in a snapshot, or null if there is nothing to show for it. */
 export function followKey(name: string, shown: Snapshot, operations: readonly OperationView[]): FollowedKey | null {
   const view = shown.keys?.find(({ key }) => key === name);
   const own = operations.filter(({ key }) => key === name);
@@ -56,11 +57,11 @@ export function followKey(name: string, shown: Snapshot, operations: readonly Op
   const crashed = crashedHolders(own, write, shown);
   const isKnown = !shown.unknown.includes("keys");
   if (view) {
-    // Once all have removed a crashed holder, the copies that are left tell the story.
+    // A crashed holder is no longer shown once all members have removed it.
     const recent = crashed.filter(({ peer }) => shown.peers[peer - 1]!.known_by > 0);
     const { key, value, position, replicas } = view;
     const repairs = shown.repairs.filter((repair) => repair.key === name);
-    // On a fixed ring a crashed peer stays a replica. Only its last row of cells tells what its disk has.
+    // On a fixed ring, a crashed peer remains a replica. Only its last row of cells shows the value on its disk.
     const down = crashedReplicas(view, shown).map((peer): Copy => {
       const cell = shown.looks[peer - 1]?.row?.cells.find(({ column }) => column === name);
       return { peer, state: "gone", value: cell?.text ?? null };
@@ -73,7 +74,7 @@ export function followKey(name: string, shown: Snapshot, operations: readonly Op
   if (!write || !isKnown || (shown.keys?.length ?? 0) < shown.key_count) return null;
   const absent = { key: name, value: null, position: null, replicas: [], repairs: [], writtenTo: [] };
   if (meaningOf(write).deletes) return { ...absent, fate: "deleted", copies: [] };
-  // Without a crashed holder, a node may just keep its values where Ringscope does not look.
+  // If no holder has crashed, the node may just store its values where Ringscope cannot see them.
   const isMissing = confirmedKeys(own).has(name) && crashed.length > 0;
   return isMissing ? { ...absent, fate: "missing", copies: crashed } : null;
 }
@@ -92,7 +93,7 @@ function recipientsOf(value: string, own: readonly OperationView[]): number[] {
   return write?.replicas.length ? [...new Set([...write.replicas, ...write.answers.map(({ peer }) => peer)])] : [];
 }
 
-/** Return the crashed peers that have confirmed the last write, or have served the key since. */
+/** Return a copy for each crashed peer that confirmed the last write, or has served the key since then. */
 function crashedHolders(own: readonly OperationView[], write: OperationView | undefined, shown: Snapshot): Copy[] {
   if (!write || !meaningOf(write).stores) return [];
   const answers = own.filter(({ started }) => started >= write.started).flatMap(({ answers }) => answers);
@@ -102,7 +103,9 @@ function crashedHolders(own: readonly OperationView[], write: OperationView | un
     .map((peer) => ({ peer, state: "gone", value: write.value }));
 }
 
-/** Return the key as one side of a split has it. Its replicas are the next peers clockwise that this side lists. */
+/**
+ * Return the key as one side of a partition sees it. Its replicas are the first `count` peers clockwise that it lists.
+ */
 export function keyOnSide(followed: FollowedKey, side: Side, shown: Snapshot, count: number): FollowedKey {
   const { position, copies, repairs } = followed;
   const isHere = (peer: number) => side.peers.has(peer);
@@ -124,14 +127,14 @@ export function keyOnSide(followed: FollowedKey, side: Side, shown: Snapshot, co
   };
 }
 
-/** Return the key as an operation meets it: its coordinator may take other peers for the replicas. */
+/** Return the key with the replicas that the operation's coordinator chose, which may not be the actual replicas. */
 export function keyOfOperation(followed: FollowedKey, { key, replicas }: OperationView): FollowedKey {
   if (key !== followed.key || !replicas.length) return followed;
   const copies = followed.copies.filter(({ peer, state }) => state !== "missing" || replicas.includes(peer));
   return { ...followed, replicas, copies };
 }
 
-/** For screen readers. */
+/** Describe a peer's copy in one sentence, for screen readers. */
 export function describeCopy({ peer, state, value }: Copy): string {
   const words = {
     newest: `has ${value}`,

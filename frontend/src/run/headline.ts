@@ -1,4 +1,8 @@
-/** The state of a run in short sentences, the worst first, derived from its events and properties. */
+/**
+ * Summarises the state of a run in short sentences, called headlines, such as "Peer 3 is down; all have noticed."
+ *
+ * `headlines` collects them from the `describe` functions below, and sorts them with the most serious first.
+ */
 import type {
   Cure,
   FaultView,
@@ -19,55 +23,59 @@ import { ageOf, blockOf, isUp, others } from "./peers";
 import { capitalize, joinWords, plural } from "./phrasing";
 import { whyViolated } from "./questions";
 
-/** What is known at one snapshot. */
+/** The data from which the headlines of one snapshot are computed. */
 export interface HeadlineInput {
   readonly shown: Snapshot;
   readonly keys: readonly KeyView[];
-  /** Their state at that snapshot. */
+  /** The operations as they were at that snapshot. */
   readonly operations: readonly OperationView[];
   readonly properties: readonly PropertyChange[];
   readonly marks: readonly Mark[];
   readonly node: NodeInfo | null;
-  /** Name of the attribute that is the role of a peer. */
+  /** The name of the attribute that holds a peer's role, such as leader or follower. */
   readonly role: string | undefined;
-  /** Transactions that the course's test wants to fail. */
+  /** The transaction numbers of the operations that the course's test expects to fail. */
   readonly expected?: ReadonlySet<number>;
-  /** The course grades only the member lists of this run, so what happens to its keys is a note. */
+  /** Whether the course grades only the member lists. Headlines about keys then come last, unless they are "bad". */
   readonly isMembershipTest?: boolean;
-  /** The properties that the run has still to put to the test, as its grade names them. */
+  /** The names of the properties that the run must still exercise in order to pass. */
   readonly lacking?: readonly string[] | undefined;
 }
 
 export interface Headline {
   readonly text: string;
-  /** A shorter form, for little room or a page that has the whole text elsewhere; empty: there is none. */
+  /** A shorter text, for narrow spaces or pages that show the full text elsewhere. It may be empty. */
   readonly brief?: string;
-  /** `bad` is red, and only for a check or a guarantee that fails. A fault or a timeout alone is `doubtful`. */
+  /** "bad" is drawn in red, and is only for a failed check or guarantee. A fault or a timeout alone is "doubtful". */
   readonly tone: "bad" | "doubtful" | "good" | "plain";
-  /** The tick, the key and the peer that a click opens. */
+  /** Clicking the headline goes to this tick, and selects `key` or `peer`. */
   readonly tick?: number | undefined;
   readonly key?: string | null;
   readonly peer?: number | null;
-  /** Its question for *Why?*, as the query of `/why`. */
+  /** The *Why?* question about this headline, as a query string for `/why`. */
   readonly why?: string;
-  /** Properties whose verdict this headline already includes. */
+  /** The properties whose status this headline reports, so that they need no separate headline. */
   readonly covers?: readonly string[];
-  /** What ends the wait that it tells of. */
+  /** The suggested fixes, if the headline reports that the store is waiting for peers. */
   readonly cures?: readonly Cure[];
 }
 
-/** A failed operation is recent for this number of ticks. */
+/** A failed operation or a false removal counts as recent for this many ticks. */
 const RECENT_TICKS = 10;
-/** Ticks without an answer after which a client counts as waiting. */
+/** A client of the built-in store is reported as waiting after this many ticks without an answer. */
 const WAITING_TICKS = 2;
-/** The same for users' nodes, which may need more rounds. */
+/** Like `WAITING_TICKS`, but for users' nodes, which may need more rounds of messages. */
 const NODE_WAITING_TICKS = 10;
-/** Errors of a node, and roles, that are listed. */
+/** The maximum number of errors, roles or leaders to list. */
 const MAX_LISTED = 5;
-/** The properties of the member lists. */
+/** The names of the properties that check the member lists. */
 const LIST_PROPERTIES = ["agreement", "completeness", "accuracy"];
 
-/** Return what is wrong now, the worst first, then what was wrong before; else one headline that all is well. */
+/**
+ * Return the headlines for a snapshot: current problems first, sorted by severity, and then earlier problems.
+ *
+ * If there are no problems, the result is a single headline that says so.
+ */
 export function headlines(input: HeadlineInput): Headline[] {
   const now = input.shown.tick - 1;
   const rows = new Map(propertiesAt(input.properties, input.shown.tick).map((row) => [row.name, row]));
@@ -87,13 +95,13 @@ export function headlines(input: HeadlineInput): Headline[] {
   ];
   const isNews = ({ tick }: Headline) => now - tick! <= RECENT_TICKS;
   const roles = rolesOf(input);
-  // A store that waits is the cause of its timeouts and of keys that seem lost, so it comes first.
+  // If the store is waiting for peers, that explains its timeouts and seemingly lost keys, so it comes first.
   const wait = awaited(
     rows.get("progress"),
     [...rows.values()].some(({ standing }) => standing === "violated"),
   );
   const falseRemovals = takenForDead(wrong("accuracy"));
-  // A log may lack answers.
+  // A log may omit answers, so its clients are never reported as waiting.
   const waits = input.shown.unknown.length ? [] : waiting(input, now, input.node ? NODE_WAITING_TICKS : WAITING_TICKS);
   const copies = missingCopies(input);
   const found = [
@@ -114,7 +122,7 @@ export function headlines(input: HeadlineInput): Headline[] {
     ...joining(input.shown.peers),
   ];
   const calm = roles?.tone === "good" ? ` ${roles.text}` : "";
-  // A wrong answer cannot be taken back, but an old timeout must not hide what has happened since.
+  // An old wrong answer stays important, but an old timeout goes last so that it does not hide newer events.
   const old = clients.filter((one) => !isNews(one));
   const timeouts = [...old.filter(({ why }) => why), ...expected.filter((one) => !isNews(one))];
   const before = [
@@ -123,7 +131,7 @@ export function headlines(input: HeadlineInput): Headline[] {
     ...removed(input, calm),
     ...timeouts,
   ];
-  // Only a red headline can stand for a violation.
+  // A violated property only counts as reported if its headline is "bad".
   const isCovered = ({ name, standing }: PropertyRow) =>
     [...wait, ...found, ...before].some(
       ({ covers, tone }) => covers?.includes(name) && (tone === "bad" || standing === "open"),
@@ -138,7 +146,7 @@ export function headlines(input: HeadlineInput): Headline[] {
       key,
       ...(standing === "violated" && { why: whyViolated(name) }),
     }));
-  // What was violated outranks what is merely under way.
+  // Violations come before problems that may still resolve themselves.
   const all = [
     ...wait,
     ...[...found, ...rest].sort((a, b) => Number(b.tone === "bad") - Number(a.tone === "bad")),
@@ -152,10 +160,11 @@ export function headlines(input: HeadlineInput): Headline[] {
   return [...(leading.length ? leading : [allListed(input)]), ...all.filter(isNote)];
 }
 
-/** 1 for a fault that cuts links, which is worse than all others. */
+/** Return 1 for a fault that cuts links and 0 otherwise, so that these more serious faults can be sorted first. */
 const cutsLinks = ({ does }: FaultView): number => Number(does === "cuts");
 const sentence = (text: string): string => `${capitalize(text)}.`;
 
+/** Return the start of a sentence about some peers, such as "Peer 3 is" or "Peers 3 and 5 are". */
 const named = (peers: readonly PeerView[]): string => {
   const numbers = peers.map(({ peer }) => peer);
   if (numbers.length === 1) return `Peer ${numbers[0]} is`;
@@ -169,7 +178,7 @@ function allWell({ shown, node, lacking }: HeadlineInput, rows: readonly Propert
     plural(members, has.lists ? "member" : "peer") +
     (has.positions || shown.key_count ? `, ${plural(shown.key_count, "key")}` : "");
   if (!rows.length) return { text: `${size}.`, tone: "good" };
-  // An answer that nothing has checked may be wrong.
+  // Do not say "All well" while a relevant property is unchecked, because an answer may still be wrong.
   return rows.some(
     ({ name, isUntested, unchanged }) => isUntested && (unchanged.length || (lacking?.includes(name) ?? true)),
   )
@@ -179,7 +188,7 @@ function allWell({ shown, node, lacking }: HeadlineInput, rows: readonly Propert
 
 // --- users' nodes ---
 
-/** Exceptions so far. The first comes first, because it may have caused the others. */
+/** Report the node's first few exceptions. The oldest comes first, because it may have caused the others. */
 const errors = (marks: readonly Mark[], now: number): Headline[] =>
   marks
     .filter(({ lane, tick }) => lane === "error" && tick <= now)
@@ -191,7 +200,7 @@ const falseInvariant = (row: PropertyRow | null): Headline[] =>
     ? [{ text: row.text, tone: "bad", tick: row.changedAt - 1, covers: ["invariant"], why: whyViolated("invariant") }]
     : [];
 
-/** Who leads, else how many peers have each role. */
+/** Report which peers are leaders. If the node elects none, report how many peers have each role. */
 function rolesOf({ shown, role }: HeadlineInput): Headline | null {
   const leaders = leadersOf(shown, role);
   if (!leaders) {
@@ -207,7 +216,7 @@ function rolesOf({ shown, role }: HeadlineInput): Headline | null {
 
 // --- the store ---
 
-/** A write that is lost, or that only crashed peers have. */
+/** Report a write that is lost, or that only crashed peers hold. */
 function missingWrite(durability: PropertyRow | undefined): Headline[] {
   if (durability?.standing !== "violated" && !durability?.cures.length) return [];
   const { text, brief, cures, changedAt, key } = durability;
@@ -215,7 +224,7 @@ function missingWrite(durability: PropertyRow | undefined): Headline[] {
   return [cures.length ? { ...about, text: brief, tone: "doubtful", cures } : { ...about, text, tone: "bad" }];
 }
 
-/** The peers that the store waits for. */
+/** Report the peers that the store is waiting for, if any. */
 function awaited(progress: PropertyRow | undefined, isBad: boolean): Headline[] {
   if (!progress?.cures.length) return [];
   const { text, brief, cures, standing } = progress;
@@ -243,16 +252,16 @@ function contradiction(consistency: PropertyRow | null): Headline[] {
   ];
 }
 
-/** The crashed replicas of an operation, if the others are too few for its quorum. */
+/** Return an operation's crashed replicas if the remaining replicas are too few for a quorum, and otherwise []. */
 function lackedReplicas({ replicas, quorum }: OperationView, peers: readonly PeerView[]): PeerView[] {
   const crashed = replicas.flatMap((one) => (peers[one - 1]?.state === "failed" ? [peers[one - 1]!] : []));
   return replicas.length - crashed.length < quorum ? crashed.sort((a, b) => a.peer - b.peer) : [];
 }
 
-/** A key that has no quorum until its crashed replicas are removed. */
+/** Return a key that cannot reach a quorum until its crashed replicas are removed, if there is such a key. */
 function stalledKey({ shown: { peers }, operations }: HeadlineInput): string | undefined {
   if (!peers.some(({ state, known_by }) => state === "failed" && known_by)) return undefined;
-  // The replicas of an operation are still those of its key if no peer has started since, and none is removed.
+  // An operation's replicas are still the key's replicas if no peer has started and none was removed since then.
   const lastStart = Math.max(...peers.filter(isUp).map(({ since }) => since));
   return operations.findLast((one) => {
     const lacked = one.started > lastStart ? lackedReplicas(one, peers) : [];
@@ -273,7 +282,7 @@ function waiting({ shown, operations }: HeadlineInput, now: number, usual: numbe
   ];
 }
 
-/** The last operation without an answer. */
+/** Report the most recent operation that ended without an answer, if any. */
 function unanswered(operations: readonly OperationView[]): Headline[] {
   const some = operations.filter(isUnanswered);
   const last = some.toSorted((a, b) => a.ended! - b.ended!).at(-1);
@@ -291,7 +300,7 @@ function unanswered(operations: readonly OperationView[]): Headline[] {
   ];
 }
 
-/** Keys that are missing on some of their replicas. */
+/** Report how many keys lack their newest version on some of their replicas. */
 function missingCopies({ shown, keys }: HeadlineInput): Headline[] {
   if (shown.unknown.includes("keys")) return [];
   const lacking = keys.filter(({ replicas, holders }) => replicas.some((peer) => !holders.includes(peer)));
@@ -302,13 +311,13 @@ function missingCopies({ shown, keys }: HeadlineInput): Headline[] {
 
 // --- membership ---
 
-/** The headline of a membership test while only its keys have something to report. */
+/** Return the first headline for a membership test whose only problems concern keys. */
 function allListed({ shown }: HeadlineInput): Headline {
   const members = shown.peers.filter(({ state }) => state === "member").length;
   return { text: `${plural(members, "member")}; no peer is down.`, tone: "plain" };
 }
 
-/** Live members that are split into groups, each of which lists only itself. */
+/** Report if the live members have split into groups, each of which lists only its own members. */
 function split(shown: Snapshot, agreement: PropertyRow | undefined, isViolation: boolean): Headline[] {
   if (!agreement || agreement.standing === "holds" || agreement.isUntested || shown.ages === null || blockOf(shown) > 1)
     return [];
@@ -319,7 +328,7 @@ function split(shown: Snapshot, agreement: PropertyRow | undefined, isViolation:
     sides.set(listed, [...(sides.get(listed) ?? []), one]);
   }
   if (sides.size < 2 || [...sides].some(([listed, side]) => listed !== side.join())) return [];
-  // The ages of a large group may be a second old, whereas its peers are those of this tick.
+  // In a large group the heartbeat ages may be a second old, so we confirm the split with the current `known_by`.
   const leaving = shown.peers.filter(({ state }) => state === "leaving").length;
   const isKnownBeyond = (side: number[]) => side.some((one) => shown.peers[one - 1]!.known_by >= side.length + leaving);
   if ([...sides.values()].some(isKnownBeyond)) return [];
@@ -335,7 +344,7 @@ function split(shown: Snapshot, agreement: PropertyRow | undefined, isViolation:
   ];
 }
 
-/** A removal cannot be taken back, so its sentence must stay true when its cause is over. */
+/** Report that a live peer was removed. The sentence is in the past tense, so it stays true afterwards. */
 function takenForDead(accuracy: PropertyRow | null): Headline[] {
   if (accuracy?.kind !== "removed-alive") return [];
   const [[by, peer], tick] = [accuracy.peers, accuracy.changedAt - 1];
@@ -343,14 +352,14 @@ function takenForDead(accuracy: PropertyRow | null): Headline[] {
   return [{ text, tone: "bad", tick, why: `removed=${peer}&by=${by}&tick=${tick + 1}`, covers: ["accuracy"] }];
 }
 
-/** Return the subject of a sentence on what waits for the removal of crashed peers; undefined: nothing does. */
+/** Return "The test" or "The key …" if that is waiting for crashed peers to be removed, and otherwise undefined. */
 function whatWaits(input: HeadlineInput, isStoreWaiting: boolean): string | undefined {
   if (input.isMembershipTest) return "The test";
   const key = isStoreWaiting ? undefined : stalledKey(input);
   return key && `The key ${key}`;
 }
 
-/** Crashed peers that live members still list. `stalled`: what waits for their removal. */
+/** Report crashed peers that live members still list. `stalled` names the test or key that waits for their removal. */
 function down(peers: readonly PeerView[], stalled: string | undefined): Headline[] {
   const some = peers.filter(({ state, known_by }) => state === "failed" && known_by > 0);
   if (!some.length) return [];
@@ -366,7 +375,7 @@ function down(peers: readonly PeerView[], stalled: string | undefined): Headline
   ];
 }
 
-/** Crashed peers that no live member lists. */
+/** Report crashed peers that no live member lists any more. The text `roles` is appended to the headline. */
 function removed({ shown: { peers }, node }: HeadlineInput, roles: string): Headline[] {
   const some = peers.filter(({ state, known_by }) => state === "failed" && !known_by);
   const unlisted =

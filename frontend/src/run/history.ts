@@ -1,4 +1,4 @@
-/** The history of a run as of a tick: marks, operations, properties. */
+/** Queries on a run's history: its timeline marks, and the state of its operations and properties at a snapshot. */
 import { snapshotAfter } from "../routing/routes";
 import {
   type Cure,
@@ -14,7 +14,7 @@ import { meaningOf, endingOf, OUTCOME_WORDS, requestOf } from "./operations";
 
 // --- marks ---
 
-/** Return the first snapshot after `shown` that adds one of `ticks`, or null. */
+/** Return the first snapshot after `shown` whose last tick is in `ticks`, or null if there is none. */
 export function nextSnapshot(ticks: readonly number[], shown: number): number | null {
   let best: number | null = null;
   for (const tick of ticks) {
@@ -24,6 +24,7 @@ export function nextSnapshot(ticks: readonly number[], shown: number): number | 
   return best;
 }
 
+/** Return the last snapshot before `shown` whose last tick is in `ticks`, or null if there is none. */
 export function previousSnapshot(ticks: readonly number[], shown: number): number | null {
   let best: number | null = null;
   for (const tick of ticks) {
@@ -33,7 +34,7 @@ export function previousSnapshot(ticks: readonly number[], shown: number): numbe
   return best;
 }
 
-/** Lost points as marks of the timeline. */
+/** Return a timeline mark for each failed check that has a tick. */
 export function lostPoints(grade: RunGrade | null): { tick: number; text: string; lane: "lost" }[] {
   if (!grade) return [];
   return [...grade.mp1.checks, ...grade.mp2.checks].flatMap((check) =>
@@ -43,7 +44,7 @@ export function lostPoints(grade: RunGrade | null): { tick: number; text: string
   );
 }
 
-/** Kinds of marks to jump to. The digit keys select them, from the second on. */
+/** The kinds of marks that the user can jump to, with their labels. The digit keys select all kinds but the first. */
 export const MARK_KINDS = [
   ["any", "any mark"],
   ["failure", "crashes"],
@@ -65,7 +66,7 @@ const LANES: Partial<Record<MarkKind, readonly Lane[]>> = {
   role: ["role", "said"],
 };
 
-/** Return the ticks of all marks of a kind. */
+/** Return the ticks of all timeline marks of the given kind. The failed checks in `grade` count as "lost" marks. */
 export function ticksOf(kind: MarkKind, marks: readonly Mark[], grade: RunGrade | null): number[] {
   const lanes = LANES[kind];
   const found = kind === "lost" ? [] : marks.filter((mark) => !lanes || lanes.includes(mark.lane));
@@ -76,11 +77,15 @@ export function ticksOf(kind: MarkKind, marks: readonly Mark[], grade: RunGrade 
 export interface LossBand {
   readonly from: number;
   readonly to: number;
-  /** Mean share of messages lost, 0 to 1. */
+  /** The fraction of the messages sent in this interval that were lost, from 0 to 1. */
   readonly share: number;
 }
 
-/** Return the intervals in which messages were lost; gaps of up to `gap` ticks are bridged. */
+/**
+ * Return the intervals of ticks in which messages were lost, merging those that are less than `gap` ticks apart.
+ *
+ * `sent` and `lost` hold one count per tick, beginning at tick `start`.
+ */
 export function lossBands(start: number, sent: readonly number[], lost: readonly number[], gap = 12): LossBand[] {
   const spans: { from: number; to: number }[] = [];
   lost.forEach((count, i) => {
@@ -97,7 +102,7 @@ export function lossBands(start: number, sent: readonly number[], lost: readonly
 
 // --- operations ---
 
-/** Return the operation as of snapshot `tick`, without later answers and without its end if that is later. */
+/** Return the operation as it was at snapshot `tick`, without any answers or outcome that came later. */
 export function asOf(operation: OperationView, tick: number): OperationView {
   const { answers, replies, path, ended } = operation;
   const hasEnded = ended !== null && ended < tick;
@@ -111,11 +116,12 @@ export function asOf(operation: OperationView, tick: number): OperationView {
   };
 }
 
+/** Return the operations that had started by snapshot `tick`, each as it was at that snapshot. */
 export function operationsAt(all: readonly OperationView[], tick: number): OperationView[] {
   return all.filter((operation) => operation.started < tick).map((op) => asOf(op, tick));
 }
 
-/** Keys whose storage was confirmed to a client and that no client has tried to delete since. */
+/** Return the keys that a client has stored successfully, and that no client has tried to delete since. */
 export function confirmedKeys(operations: readonly OperationView[]): Set<string> {
   const keys = new Set<string>();
   for (const operation of operations) {
@@ -126,24 +132,24 @@ export function confirmedKeys(operations: readonly OperationView[]): Set<string>
   return keys;
 }
 
-/** Return the transaction number in a question of *Why?*; null: the question is not about an operation. */
+/** Return the transaction number in a *Why?* question such as `operation=7`, or null for any other question. */
 export function operationIn(question: string | null): number | null {
   const found = /^operation=(\d+)$/.exec(question ?? "");
   return found && Number(found[1]);
 }
 
 /**
- * What a replica has answered to an operation.
+ * A replica's response to an operation.
  *
- * - `yes`: it has answered, and has stored or read its copy.
- * - `no`: it has answered that its copy does not allow the operation.
- * - `replied`: it has answered, but has not changed its copy, as in the first round of a write.
+ * - `yes`: it stored or read its copy, and answered.
+ * - `no`: it answered that its copy does not allow the operation.
+ * - `replied`: it answered without changing its copy, as in the first round of a write.
  * - `late`: it answered only after the operation had ended.
- * - `waiting`: it has sent no answer, whatever it did with its copy.
+ * - `waiting`: it has sent no answer, although it may have changed its copy.
  */
 export type Vote = "yes" | "no" | "replied" | "late" | "waiting";
 
-/** Return one vote per replica, the primary's first. */
+/** Return how each replica responded to an operation, in the order of `replicas`. */
 export function votes({ replicas, answers, replies, coordinator, ended }: OperationView): Vote[] {
   return replicas.map((replica) => {
     const results = answers.filter(({ peer }) => peer === replica);
@@ -164,7 +170,11 @@ export function votes({ replicas, answers, replies, coordinator, ended }: Operat
 const countVotes = (operation: OperationView, ...wanted: Vote[]): number =>
   votes(operation).filter((vote) => wanted.includes(vote)).length;
 
-/** Return whether the votes would mislead: the answers of a quorum did not arrive, or a log lacks some answers. */
+/**
+ * Return whether showing the replicas' responses would be misleading for an operation that timed out.
+ *
+ * That is the case if a quorum answered but the answers did not arrive, or if the log omits the answers.
+ */
 export function votesMislead(operation: OperationView): boolean {
   const heard = countVotes(operation, "yes", "no");
   if (operation.outcome !== "timeout") return false;
@@ -179,14 +189,16 @@ const VOTE_TEXTS: Readonly<Record<Vote, string>> = {
   waiting: "no answer",
 };
 
-/** What a replica that votes yes did for an operation. */
+/** Return the words for what a replica did if it voted "yes". */
 const voteAction = (operation: OperationView): string => (meaningOf(operation).writes ? "stored it" : "had it");
 
-/** Say how far an operation that still waits has come with `yes` votes. The replies to a write's query round are no votes. */
+/**
+ * Describe progress towards a quorum, such as "1 stored it, 2 needed". `yes` excludes replies to a write's query round.
+ */
 export const quorumSoFar = (operation: OperationView, yes: number): string =>
   `${yes} ${meaningOf(operation).writes ? "stored it" : "answered"}, ${operation.quorum} needed`;
 
-/** Say in a few words why an operation had no success. */
+/** Return a short phrase that explains why an operation did not succeed, such as "1 answered, 2 needed". */
 export function failureReason(operation: OperationView): string {
   const { outcome, quorum, replicas } = operation;
   if (outcome === "lost") return OUTCOME_WORDS.lost.because;
@@ -206,7 +218,7 @@ export function failureReason(operation: OperationView): string {
   return compares ? "its condition was not met" : needs_key ? "there is no such key" : "the key exists already";
 }
 
-/** Describe the vote of each replica. */
+/** Describe how each replica responded, such as "1 of 2 had it (quorum 2): peer 3 yes, peer 5 no answer". */
 export function describeVotes(operation: OperationView): string {
   const cast = votes(operation);
   const yes = cast.filter((vote) => vote === "yes").length;
@@ -214,6 +226,7 @@ export function describeVotes(operation: OperationView): string {
   return `${yes} of ${cast.length} ${voteAction(operation)}${operation.quorum ? ` (quorum ${operation.quorum})` : ""}: ${each.join(", ")}`;
 }
 
+/** Return whether each search term in `words` occurs in the operation's number, request, coordinator or outcome. */
 export function matches(operation: OperationView, words: string): boolean {
   const text =
     `${operation.transaction} ${requestOf(operation)} peer${operation.coordinator} ${operation.outcome ?? "running"}`.toLowerCase();
@@ -225,32 +238,33 @@ export function matches(operation: OperationView, words: string): boolean {
 
 // --- properties ---
 
+/** The status of one checked property at a snapshot. */
 export interface PropertyRow {
   readonly name: string;
   readonly title: string;
-  /** The rule that it checks. */
+  /** The sentence that states what the property requires. */
   readonly rule: string;
   readonly standing: PropertyChange["standing"];
   readonly text: string;
-  /** A shorter form of `text`; empty: there is none. */
+  /** A shorter form of `text`, or "" if there is none. */
   readonly brief: string;
-  /** Snapshot in which it was first violated, else that of its last change. */
+  /** The snapshot in which the property was first violated or, if it never was, in which its status last changed. */
   readonly changedAt: number;
   /** The key concerned, if any. */
   readonly key: string | null;
-  /** If the store waits for peers: what ends that. */
+  /** The suggested fixes, if the store is waiting for peers. */
   readonly cures: readonly Cure[];
-  /** If operations had no time for their rounds: the sentence that names the timeout they need. Else empty. */
+  /** Advice that names the required timeout if the current timeout is too short for operations, and otherwise "". */
   readonly moreTime: string;
-  /** It was violated earlier and no longer is. */
+  /** Whether the property was violated earlier, but is not violated at this snapshot. */
   readonly before: boolean;
-  /** It is open only because the run has not put it to the test: nothing is amiss, and nothing is shown. */
+  /** Whether the property is undecided only because the run has not exercised it. That is not a problem in itself. */
   readonly isUntested: boolean;
-  /** The author's invariants that were never at stake. */
+  /** The node's invariants that were not exercised, because the values that they read never changed. */
   readonly unchanged: readonly string[];
   readonly kind: PropertyChange["kind"];
   readonly peers: readonly number[];
-  /** The last tick that recovery may take; null: it is not recovering, or has no time limit. */
+  /** The tick by which the property must hold again, or null if it is not recovering or has no time limit. */
   readonly deadline: number | null;
 }
 
@@ -260,9 +274,10 @@ const STATUS_TEXTS: Record<PropertyChange["standing"], string> = {
   violated: "violated",
 };
 
+/** Return the words that the page shows for a property's status, such as "holds" or "not checked". */
 export function statusOf({ name, standing, kind, isUntested, unchanged }: PropertyRow): string {
   if (isUntested) return unchanged.length ? "never at stake" : "not checked";
-  // This verdict exists only once the run has left the assumptions.
+  // This property is only reported once the run has violated the node's assumptions.
   if (name === "assumptions") return "run is outside";
   return kind === "outside" ? "not judged" : STATUS_TEXTS[standing];
 }
@@ -273,7 +288,11 @@ const TITLES: Readonly<Record<string, string>> = {
   eventually: "The node's own goals",
 };
 
-/** Return the verdicts at snapshot `tick`; none for a log, and none before the first tick. */
+/**
+ * Return the status of each property at snapshot `tick`. The list is empty for a log replay, and before the first tick.
+ *
+ * If `workloadRule` is given, it replaces the description of the property "consistency".
+ */
 export function propertiesAt(changes: readonly PropertyChange[], tick: number, workloadRule?: string): PropertyRow[] {
   const hasNodes = changes[0]?.name === "code";
   const own = workloadRule ? [["consistency", workloadRule] as const] : [];

@@ -1,21 +1,25 @@
-/** Queries to a slow server while the user moves on: one at a time, then the latest one. */
+/**
+ * Fetches the answer to a query that changes faster than the server responds, such as the grade at a moving cursor.
+ *
+ * Only one request runs at a time. When it ends, the latest query is sent, and the queries in between are skipped.
+ */
 import type { Problem } from "../wire";
 import { problem, ApiError } from "./api";
 
 interface LatestOptions {
-  /** Minimum milliseconds between two requests while the query changes. */
+  /** The minimum time between two requests, in milliseconds. */
   readonly interval?: number;
-  /** Size of the cache; only for answers that never change. */
+  /** The number of answers to cache. Set this only if the answer to a query never changes. */
   readonly cacheSize?: number;
-  /** Clear the previous answer when the query changes, and abort its request. */
+  /** Whether a new query clears the previous answer and aborts its request. */
   readonly clears?: boolean;
 }
 
-/** Milliseconds for which the query has to stay the same before it is sent. */
+/** If `interval` is set, every request but the first waits at least this long, so that quick changes are combined. */
 const DEBOUNCE = 120;
 
 export class LatestQuery<Answer> {
-  /** The last answer; it stays while the next one is loading. */
+  /** The last answer received. Unless the option `clears` is set, it is kept while the next answer is loading. */
   answer: Answer | null = $state.raw(null);
   problem: Problem | null = $state.raw(null);
   loading = $state(false);
@@ -31,7 +35,7 @@ export class LatestQuery<Answer> {
     private readonly options: LatestOptions = {},
   ) {}
 
-  /** Request the answer to a question; null cancels. */
+  /** Make `question` the current query, and fetch its answer soon. Passing null cancels an unsent request. */
   request(question: string | null): void {
     if (question === this.wanted) return;
     this.wanted = question;
@@ -39,7 +43,7 @@ export class LatestQuery<Answer> {
     this.schedule();
   }
 
-  /** Send the same question again. */
+  /** Clear the error, and send the current query again. */
   retry(): void {
     this.problem = null;
     void this.send();
@@ -57,7 +61,7 @@ export class LatestQuery<Answer> {
     this.loading = false;
   }
 
-  /** Schedule the next request. A newer question does not postpone it: in a running run, questions never stop changing. */
+  /** Schedule the next request. A newer query does not postpone it, because queries keep changing while a run plays. */
   private schedule(): void {
     const known = this.cache.get(this.wanted ?? "");
     if (known !== undefined) this.answer = known;

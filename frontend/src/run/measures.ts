@@ -1,4 +1,4 @@
-/** The measures of runs, in words. */
+/** Display titles for the statistics (measures) that the server computes about a run. */
 
 const TITLES: Readonly<Record<string, string>> = {
   suspected: "Ticks from a crash to the first suspicion",

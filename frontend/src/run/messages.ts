@@ -1,11 +1,11 @@
-/** Roles and fates of messages, shared by all views that draw them. */
+/** Classifies messages by their role and their delivery outcome, for all views that draw messages. */
 import { type Hue, hueAt } from "../ui/hues";
 import { type NodeInfo, OPERATIONS } from "../wire";
 
-/** Also the name of a colour. Each kind of a user's node has a hue. */
+/** The purpose of a message, which also names its colour. Each message kind of a user's node gets its own `Hue`. */
 export type MessageRole = "gossip" | "query" | "write" | "reply" | "repair" | Hue;
 
-/** Roles of the store's messages; all other kinds are gossip. An operation has a query round and a write round. */
+/** The role of each message kind of the built-in store. All other kinds are gossip. */
 const ROLES: Readonly<Record<string, MessageRole>> = {
   ...Object.fromEntries(Object.keys(OPERATIONS).map((kind) => [kind, "query"] as const)),
   write: "write",
@@ -22,7 +22,7 @@ const ROLES: Readonly<Record<string, MessageRole>> = {
   "leave-reply": "repair",
 };
 
-/** Labels of the roles, the most frequent last. */
+/** The label of each role, with the most frequent role last. */
 const ROLE_NAMES: readonly (readonly [MessageRole, string])[] = [
   ["query", "query"],
   ["write", "write"],
@@ -31,44 +31,50 @@ const ROLE_NAMES: readonly (readonly [MessageRole, string])[] = [
   ["gossip", "gossip"],
 ];
 
-/** Return the roles in a run, with their labels. */
+/** Return [role, label] pairs for the messages of a user's `node`, or of the built-in store if `node` is null. */
 export function roleNames(node: NodeInfo | null): typeof ROLE_NAMES {
   if (!node) return ROLE_NAMES;
   const own = ownKinds(node).map((kind, i) => [hueAt(i), kind] as const);
   return hasTwoLayers(node) ? [...own, ["gossip", "membership"]] : own;
 }
 
-/** Whether there are membership messages besides those that the node is about. */
+/** Return whether the node's peers send membership messages as well as a separate layer of application messages. */
 export const hasTwoLayers = (node: NodeInfo): boolean =>
   node.lists === "protocol" || (node.gossip.length > 0 && node.messages.length > 0);
 
-/** Whether all its messages are membership messages, as in the course's first assignment. */
+/** Return whether a node sends only membership messages, as in the course's first assignment. */
 export const onlyGossips = (node: NodeInfo): boolean => node.gossip.length > 0 && !node.messages.length;
 
+/** Return the node's message kinds that each get their own colour. */
 export const ownKinds = (node: NodeInfo): readonly string[] => (onlyGossips(node) ? node.gossip : node.messages);
 
-/** The kinds of messages in C++ whose own cannot be told; most solutions send none. */
+/** Return whether `kind` is "MP1" or "MP2", the placeholders for C++ messages whose real kind is unknown. */
 export const isUnnamed = (kind: string, node: NodeInfo | null): boolean =>
   Boolean(node?.gossip.length) && /^MP[12]$/.test(kind);
 
-/** A node may use any word, so only the layer tells its messages from those of the membership protocol. */
+/** Return the role of a message kind. A user's node may use any kind name, so pass `isMembership` to give the layer. */
 export function roleOf(kind: string, node: NodeInfo | null = null, isMembership = false): MessageRole {
   if (node && (!isMembership || onlyGossips(node))) return hueAt(ownKinds(node).indexOf(kind));
   return node ? "gossip" : (ROLES[kind] ?? "gossip");
 }
 
-/** Values of `fates` in a `MessageWindow`. */
+/** The delivery outcomes in the `fates` of a `MessageWindow`: on its way, lost by chance, cut off, or held back. */
 const LOST = 1;
 export const CUT = 2;
 export const HELD = 3;
 
-/** Drawn as the end of a message's line: an arrow head, a cross, a bar, or open while the message is held. */
+/**
+ * A message's delivery outcome. Its line ends in an arrowhead (arrives), a cross (lost), a bar (cut) or nothing (held).
+ */
 export type MessageFate = "arrives" | "lost" | "cut" | "held";
 
+/** Return the tick in which a message was sent. A message id is `<tick><m or s><number>`, such as `40m7`. */
 export const sentIn = (id: string): number => parseInt(id, 10);
 export const isGossip = (id: string): boolean => id.includes("m");
+/** Return whether a message id belongs to a duplicate that a fault has made. */
 export const isCopy = (id: string): boolean => id.includes("+");
 
+/** Return the outcome to draw for a numeric delivery outcome. A held message that has an `arrival` tick "arrives". */
 export function fateOf(fate: number, arrival: number | null): MessageFate {
   if (fate === LOST) return "lost";
   if (fate === CUT) return "cut";

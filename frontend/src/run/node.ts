@@ -1,21 +1,24 @@
-/** What a run of a user's node has of our store's concepts, and how its peers look. */
+/** Adapts the dashboard to a user's node: which features the node has, and how its peers are labelled and coloured. */
 import { hueColor, namedColor } from "../ui/hues";
 import { type CellView, MAX_DETAILED, type NodeInfo, type RowView, type Snapshot } from "../wire";
 import { attributeAt, clip, groupBy, isRole, type Track } from "./attributes";
 import type { PeerAppearance } from "./peers";
 
+/** The features of the built-in store that a run has. A user's node may have only some of them. */
 export interface Concepts {
-  /** Clients ask for keys. */
+  /** Whether clients send operations to the peers. */
   readonly clients: boolean;
-  /** Peers and keys have positions. */
+  /** Whether peers and keys have positions on a ring. */
   readonly positions: boolean;
-  /** Keys also have replica sets. */
+  /** Whether the ring also assigns a replica set to each key. */
   readonly ring: boolean;
+  /** Whether peers have member lists. */
   readonly lists: boolean;
-  /** One of our protocols keeps the lists, by T_fail and T_cleanup. */
+  /** Whether a built-in membership protocol maintains the member lists, using T_fail and T_cleanup. */
   readonly gossip: boolean;
 }
 
+/** Return the features of a user's node. If `node` is null, the run uses the built-in store, which has all of them. */
 export const conceptsOf = (node: NodeInfo | null): Concepts => ({
   clients: !node || node.operations.length > 0,
   positions: !node || node.uses_ring || Boolean(node.ring_size),
@@ -24,7 +27,7 @@ export const conceptsOf = (node: NodeInfo | null): Concepts => ({
   gossip: !node || node.lists === "protocol",
 });
 
-/** Return a snapshot without what the run does not have. Without positions, peers stand evenly and in order. */
+/** Return the snapshot without the data of features that the run lacks. Peers without positions are spaced evenly. */
 export function restrictTo(has: Concepts, snapshot: Snapshot): Snapshot {
   const shown = has.lists ? snapshot : { ...snapshot, ages: null };
   if (has.ring) return shown;
@@ -35,10 +38,10 @@ export function restrictTo(has: Concepts, snapshot: Snapshot): Snapshot {
   };
 }
 
-/** Characters of a name or a value beside a peer. */
+/** The maximum length of an attribute's name or value beside a peer, in characters. */
 const MAX_WORD = 12;
 
-/** Add the attributes `names` to the appearances of peers. The first that has words colours them. */
+/** Return the appearances with the attributes in `names` added as labels. The first non-numeric one sets the colour. */
 export function withAttributes(
   looks: readonly PeerAppearance[],
   shown: Snapshot,
@@ -60,7 +63,7 @@ export function withAttributes(
   });
 }
 
-/** Add what the nodes say about their looks, which outranks what `withAttributes` has guessed. */
+/** Return the appearances with the labels, colours and arrows that the user's node defines for itself added. */
 export function withLooks(appearances: readonly PeerAppearance[], { looks }: Snapshot): readonly PeerAppearance[] {
   if (!looks.length) return appearances;
   const [usual] = [...groupBy(looks, ({ color }) => color)].sort((a, b) => b[1].length - a[1].length)[0]!;
@@ -84,13 +87,17 @@ export function withLooks(appearances: readonly PeerAppearance[], { looks }: Sna
 /** A table with a row of cells for each peer. */
 export interface CellTable {
   readonly title: string;
-  /** In ascending order if all end in a number, else as they first appear. */
+  /** The column names. They are sorted if all end in a number, and are otherwise in order of first appearance. */
   readonly columns: readonly CellView["column"][];
-  /** By peer at its number - 1; undefined: it is down, or has no such row. */
+  /** One row per peer, at index `peer - 1`. It is undefined if the peer is down or has no such row. */
   readonly rows: readonly (RowView | undefined)[];
 }
 
-/** Return the cells of the nodes' looks, or else those of their first list whose length changes; null: there are none. */
+/**
+ * Return a table with one row of cells per peer, or null if there is nothing to show.
+ *
+ * A row holds the cells that the node defines for display, or else its first list attribute whose length changes.
+ */
 export function cellTable({ looks }: Snapshot, tracks: readonly Track[]): CellTable | null {
   const grows = ({ title }: RowView) => tracks.some(({ name, varies }) => varies && name === `len(${title})`);
   const list = looks.flatMap(({ label, lists = [] }) => (label ? [] : lists)).find(grows)?.title;

@@ -1,16 +1,16 @@
-/** Between the pages and the editor of nodes, which only the static site has. */
+/** State that the pages share with the node editor. Only the static site has that editor. */
 import type { SharedCode } from "../routing/shareLink";
 import type { Run } from "./run.svelte";
 
 class NodeOnPage {
   run: Run | null = $state.raw(null);
-  /** The node that the open exercise asks for. */
+  /** The name of the node that the user has to write in the open exercise, if any. */
   exercise: string | null = $state(null);
-  /** The node whose editor is in sight. Its errors are shown there, and the pages only mention them. */
+  /** The name of the node whose editor is visible. The editor shows its errors, so the pages only mention them. */
   editing: string | null = $state(null);
-  /** Open a dropped file in the editor; null: there is none. */
+  /** Opens a dropped file in the editor. It is null if there is no editor. */
   edit: ((file: File) => Promise<void>) | null = null;
-  /** Return what a link must carry for a scenario; null: nothing. */
+  /** Return the user's code that a share link for the scenario text `conf` must include, or null if it needs none. */
   codeFor: (conf: string) => Promise<SharedCode | null> = async () => null;
 }
 

@@ -1,46 +1,49 @@
-/** What an operation means and is called, be it one of the store or of a node's workload. */
+/** Classifies and names client operations, both those of the built-in store and those of a node's workload. */
 import { type OperationKind, OPERATIONS, type OperationView, type Outcome } from "../wire";
 
 type Meaning = (typeof OPERATIONS)[OperationKind];
 type Asked = Pick<OperationView, "kind" | "key" | "request" | "reads">;
 
-/** Only its workload knows what such an operation does; the page knows just whether it reads. */
+/** Return flags for what an operation does, such as `deletes`. For a workload's request, only `writes` is known. */
 export function meaningOf({ kind, request, reads = false }: Asked): Meaning {
   const ofStore = request ? undefined : OPERATIONS[kind as OperationKind];
   return ofStore ?? { needs_key: false, writes: !reads, stores: false, deletes: false, compares: true };
 }
 
-/** Such as `read coffee` or `add 3`. */
+/** Return an operation's request as text, such as `read coffee` or `add 3`. */
 export const requestOf = ({ kind, key, request }: Asked): string => request || `${kind} ${key}`;
 
-/** What a client was told besides its success; null: nothing. */
+/** Return the value that a successful read or workload request returned to the client, or null for other operations. */
 export const answerOf = (operation: OperationView): string | null =>
   operation.outcome === "success" && (operation.request || !meaningOf(operation).writes) ? operation.value : null;
 
 export const hasFailed = ({ outcome }: OperationView): boolean => outcome !== null && outcome !== "success";
 
-/** Whether its client has heard nothing. A `failure` is an answer. */
+/** Return whether an operation ended without any answer to its client. The outcome "failure" counts as an answer. */
 export const isUnanswered = ({ outcome }: OperationView): boolean => outcome === "timeout" || outcome === "lost";
 
 interface OutcomeWords {
-  /** What one operation does, what several do, and what one did. */
+  /** The verb phrase in singular, plural and past tense, such as "times out", "time out" and "timed out". */
   readonly one: string;
   readonly many: string;
   readonly past: string;
-  /** What its client has got, as the label of a picture. */
+  /** A short label for the result, to use in pictures. */
   readonly label: string;
-  /** The reason, where no votes of replicas tell more. */
+  /** The reason to show if the replicas' responses do not give a better one. */
   readonly because: string;
   readonly question: string;
 }
 
-/** `wrong`: an answer that contradicts others. `gave-up`: a student's code has logged a fail where a success was due. */
+/**
+ * How an operation ended. In addition to the outcomes, "wrong" is an answer that contradicts other answers, and
+ * "gave-up" means that a student's code logged a failure where it should have succeeded.
+ */
 export type Ending = Outcome | "wrong" | "gave-up";
 
-/** Of an operation that has ended. */
+/** Return an operation's outcome, or "gave-up" if a student's code logged a failure. The operation must have ended. */
 export const endingOf = ({ outcome, logged }: OperationView): Ending => (logged === "fail" ? "gave-up" : outcome!);
 
-/** The page's words for the end of an operation. */
+/** The words that the page uses for each way in which an operation can end. */
 export const OUTCOME_WORDS: Readonly<Record<Ending, OutcomeWords>> = {
   success: { one: "succeeds", many: "succeed", past: "succeeded", label: "done", because: "", question: "Why?" },
   failure: {
@@ -85,5 +88,5 @@ export const OUTCOME_WORDS: Readonly<Record<Ending, OutcomeWords>> = {
   },
 };
 
-/** An operation stays on the ring for this many ticks after its end. */
+/** An operation stays visible on the ring for this many ticks after it ends. */
 export const AFTERGLOW = 6;

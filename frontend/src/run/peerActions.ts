@@ -1,4 +1,4 @@
-/** Actions that a user can inject into a run, as timeline lines without `AT <tick>`. */
+/** Builds the scenario lines, without `AT <tick>`, for actions that the user can inject into a run. */
 import { type OperationKind, OPERATIONS, type PeerView, type RunInfo, type WorkloadInfo } from "../wire";
 import { isUp } from "./peers";
 
@@ -7,7 +7,7 @@ export interface PeerAction {
   readonly line: string;
 }
 
-/** Why no action can be injected into a run; null: it can. */
+/** Return the reason why no action can be injected into a run, or null if actions are allowed. */
 export function readOnlyReason(info: Pick<RunInfo, "state" | "origin"> | null): string | null {
   if (info?.origin === "log") return "This is the replay of a log: it is read-only.";
   if (info?.state === "broken") return "The run has stopped with an error.";
@@ -15,8 +15,10 @@ export function readOnlyReason(info: Pick<RunInfo, "state" | "origin"> | null): 
 }
 
 /**
- * Return the actions that are possible for a peer, the most common first.
- * `hasDisk`: it has one to lose. `hasSockets`: others can tell a killed process from a power cut.
+ * Return the actions that are possible in a peer's current state, the most common first.
+ *
+ * @param hasDisk Whether the peer has data on disk, so that "Restart without disk" makes a difference.
+ * @param hasSockets Whether the peer is a program with sockets, so that "Kill" differs from a crash of its machine.
  */
 export function peerActions(view: PeerView, hasDisk: boolean, hasSockets = false): PeerAction[] {
   const { peer, state, pace } = view;
@@ -38,7 +40,7 @@ export function peerActions(view: PeerView, hasDisk: boolean, hasSockets = false
 
 export const OPERATION_KINDS = Object.keys(OPERATIONS) as readonly OperationKind[];
 
-/** Quote a word of a timeline line if necessary, so that it stands for exactly this text. */
+/** Quote and escape `text` if necessary, so that the scenario parser reads it as one word with exactly this content. */
 export function quote(text: string): string {
   if (normalize(text) !== text) return `"${text.replaceAll(/["\\]|[^ -~]/gu, "\\$&")}"`;
   const isPlain = !/[\s"\\#]|^['`“”„‘’‚«»「]|[,;:.]$|^(via|\/\/|)$/i.test(text);
@@ -47,22 +49,22 @@ export function quote(text: string): string {
 
 const normalize = (text: string): string => text.replaceAll(/[\u200b\u2060\ufeff\xad]/g, "").normalize();
 
-/** Return the key or value that was typed into a form: as on a line, quotes around it are no part of it. */
+/** Normalise a key or value that the user typed into a form, and remove any surrounding quotes. */
 export const typedWord = (text: string): string =>
   normalize(text).replace(/^(?:["“„«]([^"“”»]*)["”“»]|['‘`]([^'’`]*)['’`])$/, "$1$2");
 
-/** Split a line at blanks; what is quoted stays together, with its quotes. */
+/** Split a scenario line at whitespace. Quoted text stays one word, and keeps its quotes. */
 export const wordsOf = (line: string): string[] => line.match(/"(?:[^"\\]|\\.)*"|[“„][^“”]*[”“]|\S+/g) ?? [];
 
-/** Return the words of a line that sends an operation of this kind; `isFull`: with those that may be left out. */
+/** Return the words of an example line for a workload operation of this `kind`. `isFull` adds optional arguments. */
 export function exampleOf({ forms, choices }: WorkloadInfo, kind: string, key = "x", isFull = false): string[] {
   const [, ...all] = forms.map(wordsOf).find(([verb]) => verb === kind.toUpperCase())!;
   const names = all.filter((name) => isFull || !name.startsWith("["));
-  // A recording of release 0.10 has no choices.
+  // A recording made by release 0.10 has no `choices`.
   return [kind, ...names.map((name, i) => choices?.[kind]?.[i]?.[0] ?? (name === "key" ? key : "1"))];
 }
 
-/** Return `line` with `word` at this place; the `example` supplies the words that are missing before it. */
+/** Return `line` with its word at `index` replaced by `word`. If the line is too short, it is padded from `example`. */
 export function withWord(line: string, example: readonly string[], place: number, word: string): string {
   const words = wordsOf(line);
   const via = words.findIndex((one) => /^via([:=]\d*)?$/i.test(one));

@@ -1,4 +1,4 @@
-/** Appearance of peers: their actual state, or one observer's local view. */
+/** Decides how each peer is drawn, either in its actual state or as one observer's member list has it. */
 import { type KeyView, NOT_LISTED, type PeerView, type RunInfo, type Snapshot, type TimerView } from "../wire";
 
 export type Status =
@@ -6,34 +6,36 @@ export type Status =
 
 export interface PeerAppearance {
   readonly status: Status;
-  /** Share of the live members that suspect this peer, 0 to 1. */
+  /** The fraction of the live members that suspect this peer, from 0 to 1. */
   readonly suspicion: number;
-  /** Text beside the peer; empty if it is healthy. */
+  /** The text to show beside the peer. It is empty if the peer is healthy. */
   readonly note: string;
-  /** The note begins with the status, so nothing needs both. */
+  /** Whether `note` already states the status, so that a view need not show both. */
   readonly notesStatus?: boolean;
-  /** Ticks per turn of the peer; 0: paused. */
+  /** The peer takes one turn every `pace` ticks. 0 means that it is paused. */
   readonly pace?: number;
-  /** Draw it faded. */
+  /** Whether to draw the peer faded. */
   readonly isFaded?: boolean;
-  /** Of a user's node: lines above the note, and the value that colours its disc. */
+  /** For a user's node, the lines of text to show above the note. */
   readonly attributes?: readonly string[];
+  /** For a user's node, the colour of the peer's disc and the value that it stands for. */
   readonly tint?: { readonly word: string; readonly color: string; readonly isUsual: boolean };
-  /** Its node has a look of its own, whose label comes first in `attributes`. */
+  /** Whether the node defines its own label, which then comes first in `attributes`. */
   readonly hasLook?: boolean;
-  /** The timer that is drawn around it, and the peers that it points at. */
+  /** The timer to draw as an arc around the peer. */
   readonly arc?: TimerView | null | undefined;
+  /** The peers to draw arrows to. */
   readonly arrows?: readonly number[] | undefined;
-  /** By peer, the names of the pointers that are drawn while it is selected. */
+  /** The label of the pointer to each target peer. Pointers are only drawn while this peer is selected. */
   readonly pointers?: Readonly<Record<string, string>> | undefined;
 }
 
 export type DetectorLimits = Pick<RunInfo, "t_fail" | "t_cleanup"> & Partial<Pick<RunInfo, "node">>;
 
-/** Address of a peer, in the course's format. */
+/** Return a peer's address in the course's format, such as `3.0.0.0:0`. */
 export const address = (peer: number): string => `${peer}.0.0.0:0`;
 
-/** Label of a peer's state. */
+/** Return the word that the page shows for a peer's state. "failed" is shown as "crashed". */
 export const stateLabel = (state: PeerView["state"]): string => (state === "failed" ? "crashed" : state);
 
 export function isUp(peer: PeerView): boolean {
@@ -43,10 +45,11 @@ export function isUp(peer: PeerView): boolean {
 const memberCount = (peers: readonly PeerView[]): number =>
   peers.reduce((sum, peer) => sum + (peer.state === "member" ? 1 : 0), 0);
 
-/** Number of live members besides `peer`. */
+/** Return the number of live members other than `peer`. Pass the total as `members` to avoid counting it again. */
 export const others = (peer: PeerView, peers: readonly PeerView[], members = memberCount(peers)): number =>
   members - (peer.state === "member" ? 1 : 0);
 
+/** Return how to draw a peer in its actual state, including how many members suspect it. */
 export function actualAppearance(
   peer: PeerView,
   peers: readonly PeerView[],
@@ -86,7 +89,7 @@ export function actualAppearance(
   }
 }
 
-/** Describe the pace of a peer; empty if it takes a turn every tick. */
+/** Return a label for a paused or slowed peer, or "" if the peer takes a turn in every tick. */
 export function describePace({ pace }: PeerView): string {
   if (pace === 1) return "";
   return pace === 0 ? "paused" : `slow, ${fraction(pace)} pace`;
@@ -94,16 +97,17 @@ export function describePace({ pace }: PeerView): string {
 
 const FRACTIONS: Readonly<Record<number, string>> = { 2: "½", 3: "⅓", 4: "¼", 5: "⅕", 6: "⅙", 8: "⅛" };
 
-/** Format 1/`parts`. */
 const fraction = (parts: number): string => FRACTIONS[parts] ?? `1/${parts}`;
 
 const suspectedBy = (peer: PeerView, observers: number): string => `suspected by ${peer.suspected_by}/${observers}`;
 
-/** Once the first members have removed a peer, fewer suspect it, which would read like a recovery. */
+/**
+ * Once removals begin, count the members that still list the peer. A falling suspicion count would look like recovery.
+ */
 const describeDetection = (peer: PeerView, observers: number): string =>
   peer.known_by < observers ? `listed by ${peer.known_by}/${observers}` : suspectedBy(peer, observers);
 
-/** Appearance of a member in the local view of an observer. `age`: ticks since its last heartbeat. */
+/** Return how to draw `member` as `observer` sees it. `age` is the age of the member's last heartbeat in ticks. */
 export function observedAppearance(
   observer: number,
   member: number,
@@ -122,7 +126,7 @@ export function observedAppearance(
   return { status: "alive", suspicion: 0, note: "" };
 }
 
-/** Appearance of all peers in the local views on one side of a partition. */
+/** Return how to draw every peer as the peers on one `side` of a partition see it. */
 export function sideAppearances(snapshot: Snapshot, side: readonly number[], limits: DetectorLimits): PeerAppearance[] {
   const here = new Set(side);
   const observers = snapshot.peers.filter((peer) => here.has(peer.peer) && isUp(peer));
@@ -138,15 +142,15 @@ export function sideAppearances(snapshot: Snapshot, side: readonly number[], lim
 }
 
 const decoded = new WeakMap<Snapshot, Uint8Array>();
-/** The last ages that were decoded: in a large cluster many snapshots in a row have the same. */
+/** The ages that were decoded last. In a large cluster, many consecutive snapshots share the same ages. */
 let latest = { text: "", bytes: new Uint8Array() as Uint8Array };
 
-/** Ages of heartbeats as bytes: one row per observer, one column per member. null: not in the snapshot. */
+/** Decode the matrix of heartbeat ages (a row per observer, a column per member), or return null if there is none. */
 export function agesOf(snapshot: Snapshot): Uint8Array | null {
   if (snapshot.ages === null) return null;
   let bytes = decoded.get(snapshot) ?? (latest.text === snapshot.ages ? latest.bytes : undefined);
   if (!bytes) {
-    // A plain loop: with 1,000 peers and more this is a million bytes, once a second.
+    // A plain loop is fastest. With 1,000 peers or more, it decodes a million bytes every second.
     const text = atob(snapshot.ages);
     bytes = new Uint8Array(text.length);
     for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
@@ -156,20 +160,20 @@ export function agesOf(snapshot: Snapshot): Uint8Array | null {
   return bytes;
 }
 
-/** Number of peers that share a row and a column of the ages; 1: each pair has its own. */
+/** Return how many peers share one row or column of the heartbeat age matrix. This is 1 except in large clusters. */
 export const blockOf = (snapshot: Snapshot): number =>
   Math.max(1, Math.ceil(snapshot.peers.length / snapshot.ages_side));
 
-/** The first and the last peer of a row or column of the ages. */
+/** Return the first and the last peer that row or column `index` of the heartbeat age matrix covers. */
 export function peersOf(snapshot: Snapshot, index: number): readonly [number, number] {
   const block = blockOf(snapshot);
   return [index * block + 1, Math.min(snapshot.peers.length, (index + 1) * block)];
 }
 
 /**
- * Ticks since the last heartbeat of `member` that `observer` knows; `NOT_LISTED` if it does not list the member.
+ * Return the age in ticks of the newest heartbeat that `observer` has of `member`, or `NOT_LISTED` if it has none.
  *
- * In a large cluster, the greatest age in the block of the two.
+ * A large cluster stores one age per block of peers, so the result is then the greatest age in that block.
  */
 export function ageOf(snapshot: Snapshot, observer: number, member: number): number {
   const block = blockOf(snapshot);
@@ -177,7 +181,7 @@ export function ageOf(snapshot: Snapshot, observer: number, member: number): num
   return agesOf(snapshot)?.[index(observer) * snapshot.ages_side + index(member)] ?? NOT_LISTED;
 }
 
-/** Appearance of every peer: its actual state, or the local view of `observer`. */
+/** Return how to draw each peer as `observer` sees it, or in its actual state if `observer` is null. */
 export function peerAppearances(snapshot: Snapshot, observer: number | null, limits: DetectorLimits): PeerAppearance[] {
   const members = memberCount(snapshot.peers);
   return snapshot.peers.map((peer) =>
@@ -187,10 +191,10 @@ export function peerAppearances(snapshot: Snapshot, observer: number | null, lim
   );
 }
 
-/** Whether a replica of a key has no copy, or some peer has an old one. */
+/** Return whether a replica lacks the newest version of a key, or any peer holds an outdated version. */
 export const lacksCopy = ({ replicas, holders, stale }: KeyView): boolean =>
   stale.length > 0 || replicas.some((peer) => !holders.includes(peer));
 
-/** A snapshot has the copies of running peers only, so these may well have one. */
+/** Return a key's crashed replicas. They may still have a copy, because a snapshot only lists running peers' copies. */
 export const crashedReplicas = ({ replicas }: KeyView, { peers }: Pick<Snapshot, "peers">): number[] =>
   replicas.filter((peer) => peers[peer - 1]?.state === "failed");

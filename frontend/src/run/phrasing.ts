@@ -1,4 +1,4 @@
-/** Sentences about peers, keys, messages and operations. */
+/** Builds the English phrases and sentences that describe peers, keys, messages and operations. */
 import { lastTickOf } from "../routing/routes";
 import {
   type Check,
@@ -16,18 +16,19 @@ import { confirmedKeys } from "./history";
 import { conceptsOf } from "./node";
 import { address, type DetectorLimits, others } from "./peers";
 
+/** Return a count with its noun, such as "1 peer" or "1,200 peers". */
 export const plural = (n: number, one: string, many = `${one}s`): string =>
   `${n.toLocaleString("en")} ${n === 1 ? one : many}`;
 
-/** "1, 2 and 3". */
+/** Join items as in "1, 2 and 3". `last` is the word before the last item. */
 export const joinWords = (items: readonly (string | number)[], last = "and"): string =>
   items.length > 1 ? `${items.slice(0, -1).join(", ")} ${last} ${items.at(-1)}` : items.join("");
 
-/** "peer 3", "peers 3 and 5", or "7 peers" if there are more than `most`. */
+/** Name peers as in "peer 3" or "peers 3 and 5". If there are more than `most`, only count them, as in "7 peers". */
 export const namePeers = (peers: readonly number[], most = 5): string =>
   peers.length > most ? plural(peers.length, "peer") : `${peers.length > 1 ? "peers" : "peer"} ${joinWords(peers)}`;
 
-/** "peers 1–5 and 8", or "7 peers" if they are scattered. */
+/** Name peers by ranges, as in "peers 1–5 and 8". If that needs more than four ranges, only count them ("7 peers"). */
 export function peerRanges(peers: readonly number[]): string {
   const all = new Set(peers);
   const ranges = peers
@@ -45,7 +46,7 @@ export function peerRanges(peers: readonly number[]): string {
 
 export const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
-/** What the replay of a log cannot show. */
+/** A description of each kind of data that a log replay cannot show. */
 export const UNKNOWN_TEXTS: Record<Unknown, string> = {
   messages: "messages, their loss and partitions",
   ages: "the ages of heartbeats, and so suspicions",
@@ -53,13 +54,14 @@ export const UNKNOWN_TEXTS: Record<Unknown, string> = {
   keys: "which copies exist: the replicas shown are the peers that answered, the copies those that they confirmed",
 };
 
-/** Everything is known about a simulated run. */
+/** The default for `unknown`. A simulated run lacks no data. */
 const ALL_KNOWN: ReadonlySet<Unknown> = new Set();
 
-/** A position as the node's own number, if its ring is small enough to read these; else as a share of the circle. */
+/** Format a ring position as an integer on the node's ring if that ring is small, and otherwise as a fraction of 1. */
 export const positionText = (position: number, node: NodeInfo | null): string =>
   node?.ring_size && node.ring_size <= 2 ** 20 ? String(Math.round(position * node.ring_size)) : position.toFixed(4);
 
+/** Describe a peer's state, the data that it stores, and how many other peers list or suspect it. */
 export function describePeer(
   peer: PeerView,
   peers: readonly PeerView[],
@@ -97,7 +99,7 @@ function paceSentence(pace: number): string {
   return pace === 0 ? " Paused: it takes no turns, and its messages wait." : ` Slow: one turn every ${pace} ticks.`;
 }
 
-/** Explain why an observer trusts, suspects or removes a member. */
+/** Explain why `observer` trusts, suspects or removes `member`, whose last heartbeat is `age` ticks old. */
 export function explainAge(
   observer: number,
   member: number,
@@ -119,7 +121,9 @@ export function explainAge(
   return `${seen}: within T_fail = ${limits.t_fail}, so peer ${observer} trusts peer ${member}.`;
 }
 
-/** The same for a block of a large cluster's matrix, which shows the greatest age in it. */
+/**
+ * Explain a cell of a large cluster's heartbeat matrix, which covers ranges of peers. `age` is the greatest age in it.
+ */
 export function explainBlock(
   observers: readonly [number, number],
   members: readonly [number, number],
@@ -139,6 +143,7 @@ export function explainBlock(
 const range = ([first, last]: readonly [number, number]): string =>
   first === last ? `peer ${first}` : `peers ${first} to ${last}`;
 
+/** Describe how many of a key's replicas have its newest version. `crashed` lists the replicas that are down. */
 export function describeKey(
   key: KeyView,
   unknown: ReadonlySet<Unknown> = ALL_KNOWN,
@@ -168,6 +173,7 @@ export function describeAbsence(name: string, shown: Snapshot, operations: reado
   return deleted ? `Deleted: ${at} no running peer has a copy.` : `Not stored ${at}.`;
 }
 
+/** Describe a message by its kind, its addresses and its delivery outcome (`fate`), such as `LOST`. */
 export function describeMessage(kind: string, source: number, target: number, fate: number): string {
   const end = ["", ", lost", ", cut", ", held back on its way"][fate] ?? "";
   return `${kind}: ${address(source)} → ${address(target)}${end}`;
@@ -181,7 +187,7 @@ export function outcomeText(operation: OperationView): string {
 export const verdict = (check: Check): "passed" | "failed" | "pending" =>
   check.passed === null ? "pending" : check.passed ? "passed" : "failed";
 
-/** Text for screen readers about new marks: each of up to three, else their numbers. */
+/** Return a screen reader announcement for new timeline marks. Up to three are read out, and more are counted. */
 export function announce(marks: readonly Mark[]): string {
   const relevant = marks.filter((mark) => mark.lane !== "peer");
   if (!relevant.length) return "";
@@ -202,5 +208,5 @@ export function announce(marks: readonly Mark[]): string {
   return `Up to tick ${relevant.at(-1)!.tick}: ${parts.join(", ")}.`;
 }
 
-/** Return a note of the server, which continues the name of a file, as a sentence of its own. */
+/** Turn the server's note about a file into a full sentence. The note is written to follow the file's name. */
 export const noteSentence = (note: string): string => `${note.startsWith("line ") ? capitalize(note) : `It ${note}`}.`;

@@ -1,22 +1,31 @@
-/** What stops time and what starts it again: a pure function from a state and an event to a state and commands. */
+/**
+ * The state machine that decides when a run pauses and resumes.
+ *
+ * Besides obeying the play button, the page pauses by itself in two cases: while the user chooses an action (a *hold*),
+ * and when the effects of an action on a paused run are over (the action has *played out*). `transition` is a pure
+ * function, and `Run` executes the commands that it returns.
+ */
 import type { ActionInfo, RunState } from "../wire";
 
 export interface Playback {
   /**
-   * What stands still while a person chooses an action, so that the action takes effect in the tick that they see:
-   * the run on the server, the replay of its past, or only this page's view of the run.
+   * The thing that is paused while the user chooses an action, so that the action takes effect in the tick on screen.
+   * It is the run on the server, the replay of its past, or only this page's view of the run.
    */
   readonly held: "run" | "replay" | "view" | null;
-  /** The action that set a still run in motion. Time stops again when its consequences are over. */
+  /** The action that made a paused run resume. The run pauses again when the effects of this action are over. */
   readonly awaited: ActionInfo | null;
-  /** The page has paused the run for that reason. */
+  /** Whether the page has paused the run because the effects of the awaited action are over. */
   readonly hasPlayedOut: boolean;
-  /** That was a moment ago: whoever presses the play button now still means to pause. */
+  /** Whether that pause was only a moment ago. The play button is then ignored, as the user probably meant to pause. */
   readonly hasJustStopped: boolean;
-  /** The run belongs to another person or to an exercise: the page never pauses it, and acts in branches. */
+  /**
+   * Whether the run belongs to someone else or to an exercise. A hold then only freezes the view, and actions branch.
+   */
   readonly isGuest: boolean;
 }
 
+/** The playback state of a run that has just been opened. */
 export const UNTOUCHED: Playback = {
   held: null,
   awaited: null,
@@ -25,17 +34,17 @@ export const UNTOUCHED: Playback = {
   isGuest: false,
 };
 
-/** What the page knows about the run when an event happens. */
+/** The state of the run and of the cursor at the time of an event. */
 export interface Situation {
-  /** undefined: the run is not loaded yet. */
+  /** The run's state on the server, or undefined until the run is loaded. */
   readonly state: RunState | undefined;
-  /** The cursor is before the newest snapshot. */
+  /** Whether the cursor is before the newest snapshot. */
   readonly inPast: boolean;
-  /** The page is moving the cursor through snapshots that exist already. */
+  /** Whether the page is advancing the cursor through existing snapshots. */
   readonly isReplaying: boolean;
-  /** The server can compute more ticks, which it cannot for a log or a saved run. */
+  /** Whether the server can compute more ticks. It cannot for a log replay or a saved run. */
   readonly isSimulated: boolean;
-  /** The run goes on past the end of a graded run. */
+  /** Whether the run is a branch that continues past the end of its ancestor. */
   readonly isPastGrade: boolean;
   readonly isFastest: boolean;
 }
@@ -43,24 +52,24 @@ export interface Situation {
 export type Control = "pause" | "resume" | "step" | "speed";
 
 export type PlaybackEvent =
-  /** The play button, and the button that leads to the end of the run. */
+  /** The user pressed the play button ("toggle"), or the button that skips to the end of the run ("skip"). */
   | { readonly type: "toggle" | "skip" }
-  /** A person begins to choose an action, or gives up. */
+  /** The user began to choose an action ("hold"), or stopped choosing ("release"). */
   | { readonly type: "hold" | "release" }
-  /** A person has moved the cursor. */
+  /** The user moved the cursor. */
   | { readonly type: "moved" }
-  /** The page opens another run, or none. */
+  /** The page is leaving this run. */
   | { readonly type: "left" }
-  /** The page has sent a control, or the server has refused it because the run is another person's. */
+  /** The page sent a playback command, or the server refused that command because the run is someone else's. */
   | { readonly type: "sent" | "refused"; readonly control: Control }
-  /** The server has accepted an action. `awaited`: that action, if the run stood still before. */
+  /** The server accepted an action. `awaited` is that action if the run should pause after its effects. */
   | { readonly type: "acted"; readonly awaited: ActionInfo | null }
-  /** The consequences of the awaited action are over. */
+  /** The effects of the awaited action are over. */
   | { readonly type: "playedOut" }
-  /** A person has had the time to see that the page has paused. */
+  /** Enough time has passed for the user to notice that the page has paused. */
   | { readonly type: "noticed" };
 
-/** The first four go to the server, the next five move the cursor, and the last three open a branch. */
+/** A step for `Run` to execute. The first four go to the server, the next five move the cursor, and the rest branch. */
 export type Command =
   | "pause"
   | "resume"
@@ -77,18 +86,19 @@ export type Command =
 
 export type Transition = readonly [Playback, ...Command[]];
 
-/** Whether the snapshot changes without the person's doing. */
+/** Return whether the cursor is advancing by itself, either in a replay or by following a running run. */
 export const isMoving = ({ state, inPast, isReplaying }: Situation): boolean =>
   isReplaying || (!inPast && state === "running");
 
-/** Whether time is to stop again after the consequences of an action that is injected now. */
+/** Return whether the run should pause after the effects of an action that is injected now. */
 export const stopsAfterAction = ({ held, awaited }: Playback, situation: Situation): boolean =>
   !(isMoving(situation) || held) || awaited !== null || situation.isPastGrade;
 
-/** Whether an action that is injected now needs a branch. */
+/** Return whether an action that is injected now must go into a new branch instead of this run. */
 export const actsInBranch = ({ isGuest }: Playback, { inPast, state }: Situation): boolean =>
   inPast || isGuest || state === "finished";
 
+/** Return the playback state after `event`, followed by the commands that the caller must execute in order. */
 export function transition(playback: Playback, event: PlaybackEvent, situation: Situation): Transition {
   switch (event.type) {
     case "toggle":
@@ -106,7 +116,7 @@ export function transition(playback: Playback, event: PlaybackEvent, situation: 
     case "release":
       return [{ ...playback, held: null }, ...release(playback, situation)];
     case "moved":
-      // A cursor that a person has placed stays there, but the run that the page has paused must go on some time.
+      // Ending the hold keeps the cursor where the user put it. A run paused on the server must still be resumed later.
       return [{ ...playback, held: playback.held === "run" ? "run" : null }];
     case "left":
       return [{ ...playback, held: null }];

@@ -1,4 +1,4 @@
-/** Questions of *Why?* as queries of `/why`. */
+/** Builds the query strings for `/why`, one for each kind of question that the *Why?* panel can answer. */
 import type { Snapshot } from "../wire";
 
 export const whyOperation = (transaction: number): string => `operation=${transaction}`;
@@ -7,7 +7,7 @@ export const whyViolated = (property: string): string => `violated=${property}`;
 export const whySuspected = (peer: number, by: number, tick: number): string => `suspect=${peer}&by=${by}&tick=${tick}`;
 export const whyRemoved = (peer: number, by: number, tick: number): string => `removed=${peer}&by=${by}&tick=${tick}`;
 
-/** Ask why `by` does not list `peer`. One that is up need not have been removed: `by` may not have heard of it yet. */
+/** Return the query for why peer `by` does not list `peer`. A running peer may just be unknown to `by`, not removed. */
 export const whyUnlisted = (peer: number, by: number, { peers, tick }: Snapshot): string =>
   ["failed", "left"].includes(peers[peer - 1]!.state)
     ? whyRemoved(peer, by, tick)

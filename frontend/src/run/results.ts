@@ -1,4 +1,4 @@
-/** What a run has come to: its points and properties in a few words each. */
+/** Summarises a run's result in headlines: its points, the status of its properties, and its final verdict. */
 import type { Check, OperationView, RunGrade, RunVerdict } from "../wire";
 import type { Headline } from "./headline";
 import type { PropertyRow } from "./history";
@@ -6,20 +6,20 @@ import { hasFailed } from "./operations";
 import { capitalize, joinWords, plural } from "./phrasing";
 import { whyViolated } from "./questions";
 
-/** Transactions whose outcome would mislead: failures that the course's test asks for, and wrong answers. */
+/** The transaction numbers of operations that failed as the test expects, and of those that got a wrong answer. */
 export interface Judged {
   readonly expected: ReadonlySet<number>;
   readonly wrong: ReadonlySet<number>;
 }
 
-/** Return the operations that have failed because a check wants them to. */
+/** Return the transaction numbers of the failed operations that a check expects to fail. */
 export function expectedFailures(operations: readonly OperationView[], grade: RunGrade | null): Set<number> {
   const wanted = new Set(checksOf(grade).flatMap(({ expected_failures }) => expected_failures));
   const failed = operations.filter((one) => wanted.has(one.transaction) && hasFailed(one));
   return new Set(failed.map(({ transaction }) => transaction));
 }
 
-/** Return the points of both assignments; `open`: not decided yet. null: the rubrics have no checks. */
+/** Return the points won, lost and still undecided (`open`) in both assignments, or null if the grade has no checks. */
 export function scoreOf(grade: RunGrade | null): { won: number; lost: number; open: number; max: number } | null {
   const checks = checksOf(grade);
   if (!grade || !checks.length) return null;
@@ -32,6 +32,7 @@ const isViolated = ({ standing, before }: PropertyRow): boolean => standing === 
 
 const isUndecided = ({ standing, isUntested }: PropertyRow): boolean => standing === "open" && !isUntested;
 
+/** Summarise all properties in a few words, such as "2 violated" or "all hold". Returns null if there are none. */
 export function propertiesResult(rows: readonly PropertyRow[]): Headline | null {
   const [violated, open] = [rows.filter(isViolated), rows.filter(isUndecided)];
   if (violated.length) return { text: `${violated.length} violated`, tone: "bad" };
@@ -45,17 +46,23 @@ export function propertiesResult(rows: readonly PropertyRow[]): Headline | null 
 
 export const checksOf = (grade: RunGrade | null): Check[] => (grade ? [...grade.mp1.checks, ...grade.mp2.checks] : []);
 
-/** Return the undecided check that is due first; undefined: all are decided. */
+/** Return the undecided check with the earliest tick, or undefined if all checks are decided. */
 export const nextCheck = (grade: RunGrade | null): Check | undefined =>
   checksOf(grade)
     .filter(({ passed }) => passed === null)
     .toSorted((a, b) => (a.tick ?? Number.MAX_VALUE) - (b.tick ?? Number.MAX_VALUE))[0];
 
-/** Return the question of *Why?* about a check. `end`: the snapshot at which the graded part ended, if the run goes on. */
+/**
+ * Return the *Why?* query for a check. If the run continues past its graded part, `end` is that part's last snapshot.
+ */
 export const whyCheck = ({ id }: Check, end: number | null = null): string =>
   `check=${id}${end === null ? "" : `&tick=${end}`}`;
 
-/** Return the tick of the first failed check from `since` on, or the end of the operation that it is about; null: none. */
+/**
+ * Return the tick of the first check that failed at or after tick `since`, or null if there is none.
+ *
+ * If a failed operation was in progress at that tick, the tick at which the operation ended is returned instead.
+ */
 export function failureSince(
   since: number,
   grade: RunGrade | null,
@@ -69,7 +76,7 @@ export function failureSince(
   return operations.find((one) => hasFailed(one) && one.started <= tick && tick <= one.ended!)?.ended ?? tick;
 }
 
-/** Return the headline about the checks that have failed so far; null: none has. `isAhead`: after the cursor. */
+/** Return a headline about the failed checks, or null if there are none. With `isAhead`, it says "will fail". */
 export function failedChecks(grade: RunGrade | null, isAhead = false): Headline | null {
   const failed = checksOf(grade).filter(({ passed }) => passed === false);
   const [first] = failed;
@@ -86,7 +93,7 @@ export function failedChecks(grade: RunGrade | null, isAhead = false): Headline 
   };
 }
 
-/** Return the headline that all checks have passed, before the run ends; null: some are open or have failed. */
+/** Return a headline saying that all checks have passed, or null if they have not. `subject` names the tested code. */
 export function passedChecks(grade: RunGrade | null, whose = ""): Headline | null {
   const score = scoreOf(grade);
   if (!score || score.won < score.max) return null;
@@ -94,21 +101,21 @@ export function passedChecks(grade: RunGrade | null, whose = ""): Headline | nul
   return { text: `${passed}: ${score.won} of ${score.max} points.`, tone: "good" };
 }
 
+/** Return the start of a clause about properties, such as "accuracy was" or "3 guarantees were". */
 function were(some: readonly PropertyRow[]): string {
   const names = some.length > 2 ? `${some.length} guarantees` : joinWords(some.map(({ name }) => name));
   return `${names} ${some.length > 1 ? "were" : "was"}`;
 }
 
-/** Return the clause about violated properties; null: there are none. */
 function violation(violated: readonly PropertyRow[]): Headline | null {
   if (!violated.length) return null;
-  // Clients feel a wrong answer or a lost key; the other violations only lead to these.
+  // Prefer a violation that concerns a key, because clients notice a wrong answer or a lost key.
   const { changedAt, key, name, standing } = violated.find(({ key }) => key !== null) ?? violated[0]!;
   const asks = standing === "violated" && name !== "code" ? { why: whyViolated(name) } : {};
   return { text: `${were(violated)} violated`, tone: "bad", tick: changedAt - 1, key, covers: [name], ...asks };
 }
 
-/** Return the clause about properties that are open, or had to be checked; null: there are none. */
+/** Return a clause about properties that are undecided, or required but unchecked. Returns null if there are none. */
 function doubt({ lacking_evidence }: RunGrade, rows: readonly PropertyRow[]): Headline | null {
   const [open, lacking] = [rows.filter(isUndecided), rows.filter(({ name }) => lacking_evidence.includes(name))];
   const outside = open.find(({ name }) => name === "assumptions");
@@ -117,7 +124,7 @@ function doubt({ lacking_evidence }: RunGrade, rows: readonly PropertyRow[]): He
   return lacking.length ? { text: `${were(lacking)} not checked`, tone: "doubtful" } : null;
 }
 
-/** Return the clause about the worst that is known of a run that has passed; null: there is nothing. */
+/** Return a clause about the most serious flaw in a run that has passed, or null if it has no flaws. */
 function blemish(
   grade: RunGrade,
   operations: readonly OperationView[],
@@ -126,7 +133,7 @@ function blemish(
 ): Headline | null {
   const recovered = violation(rows.filter(({ before }) => before));
   if (recovered) return { ...recovered, text: `${recovered.text} for a while`, tone: "doubtful" };
-  // A test of the member lists crashes peers in the middle of operations, which no code could answer then.
+  // A membership test crashes coordinators in the middle of operations, so a lost operation is not the code's fault.
   const settled = ["success", "failure", ...(grade.mp1.checks.length ? ["lost"] : [])];
   const unanswered = operations.filter(
     ({ transaction, outcome }) => !settled.includes(outcome ?? "") && !expected.has(transaction),
@@ -143,7 +150,7 @@ function blemish(
   return doubt(grade, rows) ?? (hasMissed ? { text: "a line had no effect", tone: "doubtful" } : neverAtStake(rows));
 }
 
-/** Return the clause about invariants whose values never changed; null: there are none. */
+/** Return a clause about invariants that only read values that never changed, or null if there are none. */
 function neverAtStake(rows: readonly PropertyRow[]): Headline | null {
   const claims = rows.flatMap(({ unchanged }) => unchanged);
   if (!claims.length) return null;
@@ -152,8 +159,9 @@ function neverAtStake(rows: readonly PropertyRow[]): Headline | null {
 }
 
 /**
- * Return the headline of a run that has ended: the server's verdict, then the worst that is known, which gives the tone.
- * `whose`: the code to name.
+ * Return the headline for a finished run: the server's verdict, and the most serious problem, which sets the tone.
+ *
+ * @param subject The name of the tested code, to start the sentence with. It may be empty.
  */
 export function verdictOf(
   grade: RunGrade | null,
@@ -192,7 +200,11 @@ export function verdictOf(
   return { text: did(`passed: ${points ?? guarantees}.`), tone: "good" };
 }
 
-/** Put a verdict before the other headlines. Only mistakes in a user's code and a store that waits stay first: they are what to mend. */
+/**
+ * Return the headlines with `verdict` inserted at the front, dropping "good" headlines and any that repeat it.
+ *
+ * Errors in the user's code and a store that waits for peers stay ahead of the verdict, because they need fixing first.
+ */
 export function withVerdict(verdict: Headline | null, lines: readonly Headline[]): readonly Headline[] {
   if (!verdict) return lines;
   const isMistake = ({ covers, cures }: Headline) =>

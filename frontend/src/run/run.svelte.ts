@@ -1,4 +1,18 @@
-/** The open run: its model, drawn at most once per animation frame, and the actions of the user. */
+/**
+ * The state of the run that is open on the page. Every view draws from a `Run`, so start reading the dashboard here.
+ *
+ * 1. A `RunSource` (source.ts) delivers updates, from the server or from a saved file.
+ * 2. `Run.update` applies each update to the private model `next`, using `reduce` (runModel.ts).
+ * 3. At most once per animation frame, `next` is copied to the reactive `model`.
+ * 4. The `$derived` fields compute from `model` what the views show.
+ *
+ * Views call methods such as `act`, `goTo` and `togglePlay`. The rules for pausing and resuming are in playback.ts.
+ *
+ * Three terms are used throughout:
+ * - *Snapshot* n is the state after n ticks, so its last tick is n - 1. A `tick` parameter is often a snapshot number.
+ * - The *cursor* is the number of the snapshot on screen. It either follows the newest snapshot or is *in the past*.
+ * - A *branch* is a new run that shares its first ticks with this run. An action in the past creates a branch.
+ */
 import { untrack } from "svelte";
 import {
   type Focus,
@@ -73,118 +87,124 @@ const NO_KEYS: readonly KeyView[] = [];
 const NO_FAULTS: readonly FaultView[] = [];
 /** Maximum length of a branch's label. */
 const MAX_LABEL_LENGTH = 80;
-/** Ticks that a person gets to try things out, also past the end of a run. */
+/** The number of ticks that a branch gets for experiments, even if they go past the end of the original run. */
 const MORE_TICKS = 500;
 const HAS_TEST = /^\s*(CRUD_TEST|SINGLE_FAILURE)/m;
 const HAS_MEMBERSHIP_TEST = /^\s*SINGLE_FAILURE/m;
 /** Topics that are not available for the replay of a log. */
 const SIMULATED_ONLY: readonly Topic[] = ["messages", "why", "consistency"];
 
-/** Of more operations at once than these, the ring shows only one that a person has sent. */
+/** If more operations than this are active at once, the ring only shows an operation that the user has sent. */
 const FEW_OPERATIONS = 2;
-/** A run that is not further than this when it is opened to be played is simply joined. */
+/** A run with at most this many ticks has only just started, so `playFromStart` does not rewind it. */
 const JUST_BEGUN = 10;
 
-/** A person who reaches for *Pause* needs so long to see that the page has paused by itself. */
+/** The time that a user who is about to press *Pause* needs to notice that the page has already paused. */
 const REACTION_MS = 1200;
 
-/** Status of a command on the socket that got no answer. */
+/** The HTTP status that stands for a socket command without a response. */
 const GATEWAY_TIMEOUT = 504;
 
 const isInconsistent = ({ properties }: RunModel): boolean =>
   properties.some(({ name, standing }) => name === "consistency" && standing === "violated");
 
+/** The run that is open on the page: its reactive state at the cursor, and the commands that the user can give. */
 export class Run extends Cursor {
+  /** The model that the views draw. It lags behind `next` by up to one animation frame. */
   model: RunModel = $state.raw(emptyModel(""));
-  /** Selection, tab and filters, as the URL holds them. */
+  /** The selection, the open tab and the filters, which are also stored in the URL. */
   readonly focus: Focus = $state({ ...DEFAULT_FOCUS });
 
-  /** The user's node that the peers run; null: our store. */
+  /** The user's node that the peers run, or null if they run the built-in store. */
   readonly node: NodeInfo | null = $derived(this.model.info?.node ?? null);
+  /** The features that this run has, such as a ring or member lists. */
   readonly has: Concepts = $derived(conceptsOf(this.node));
   private readonly snapshot = $derived(this.model.past ?? this.model.live);
   /** The snapshot at the cursor. */
   readonly shown: Snapshot | null = $derived(this.snapshot && restrictTo(this.has, this.snapshot));
-  // Derived values of their own, so that a frame without changes in them does not update what depends on them.
+  // These are derived separately, so that a frame that leaves them unchanged does not update their dependents.
   readonly keys: readonly KeyView[] = $derived(this.shown?.keys ?? NO_KEYS);
   readonly faults: readonly FaultView[] = $derived(this.shown?.faults ?? NO_FAULTS);
   readonly marks: readonly Mark[] = $derived(this.model.marks);
   readonly properties: readonly PropertyChange[] = $derived(this.model.properties);
-  /** What the code of the peers has printed. */
+  /** The lines that the peers' code has printed. */
   readonly output: readonly PrintedLine[] = $derived(this.model.output);
   private readonly changes = $derived(this.model.attributes);
   private readonly cutOff = $derived(this.model.cutOff);
-  /** The attributes of the node over time. */
+  /** The history of each attribute of the user's node. */
   readonly tracks: readonly Track[] = $derived(tracksOf(this.changes, this.cutOff));
-  /** The node chooses its own label. */
+  /** Whether the user's node defines its own label for the ring. */
   readonly hasLook = $derived(this.shown?.looks.some(({ label }) => label) ?? false);
-  /** Name of the one that is the role of a peer, and of those on the ring. */
+  /** The name of the attribute that holds a peer's role, such as leader or follower. */
   readonly role: string | undefined = $derived(this.tracks.find(isRole)?.name);
+  /** The names of the attributes that are shown beside each peer on the ring. */
   readonly ringAttributes: readonly string[] = $derived(
     this.focus.attributes ?? (this.hasLook ? [] : tellingNames(this.tracks)),
   );
   readonly cells = $derived(this.shown && cellTable(this.shown, this.tracks));
-  /** The peers at the cursor: their actual state, or the local view of the observer. */
+  /** How to draw each peer at the cursor: in its actual state, or as the selected observer sees it. */
   readonly appearances: readonly PeerAppearance[] = $derived.by(() => {
     const states = peerAppearances(this.shown!, this.observer, this.info!);
     return this.observer === null ? this.withNode(states) : states;
   });
   readonly size = $derived(this.shown?.peers.length ?? 0);
   readonly info: RunInfo | null = $derived(this.model.info);
-  /** The run is the replay of a log, which is read-only. */
+  /** Whether the run is the read-only replay of a log. */
   readonly isReplay = $derived(this.info?.origin === "log");
-  /** The server simulates the run, at its own speed. false: all snapshots exist, as in a replay. */
+  /** Whether the server computes the ticks. In a log replay or a saved run, all snapshots exist from the start. */
   readonly isSimulated = $derived.by(() => !this.isReplay && !this.source.offline);
-  /** What the snapshot of a log lacks. */
+  /** The kinds of data that the snapshot lacks because it was reconstructed from a log. */
   readonly unknown: ReadonlySet<Unknown> = $derived(new Set(this.shown?.unknown));
   readonly inPast = $derived(this.model.pastTick !== null);
   readonly cursor = $derived(this.model.pastTick ?? this.model.live?.tick ?? 0);
   readonly end = $derived(this.model.live?.tick ?? 0);
-  /** The snapshot changes without the user's doing, so screen readers should not announce each change. */
+  /** Whether the cursor is advancing by itself. Screen readers should then not announce each change. */
   readonly isMoving = $derived.by(() => isMoving(this.situationIn(this.model)));
-  /** Whether peers have a disk to lose. The built-in store writes nothing before the first operation. */
+  /** Whether peers have data on disk that a restart could lose. The built-in store has none before any operation. */
   readonly hasDisks: boolean = $derived.by(() => this.node?.uses_disk ?? this.operations.length > 0);
-  /** As of the cursor. The quorum of a user's node is not known, whatever the scenario says. */
+  /** The client operations as they were at the cursor. For a user's node the quorum is unknown, so it is set to 0. */
   readonly operations: OperationView[] = $derived(
     operationsAt(this.model.operations, this.shown?.tick ?? 0).map((one) => (this.node ? { ...one, quorum: 0 } : one)),
   );
 
-  /** The cursor is at the end of the scenario. */
+  /** Whether the run has finished and the cursor is at its last snapshot. */
   readonly hasEnded = $derived(!this.inPast && this.info?.state === "finished");
-  /** Whatever a person does there goes on in a longer branch. */
+  /** Whether the cursor is at the end of a finished simulation. Playing or acting there opens a longer branch. */
   readonly isOver = $derived(this.isSimulated && this.hasEnded);
-  /** The length of the run in which an action at the cursor takes effect. */
+  /** The length in ticks of the run that would receive an action now: this run, or a longer branch if `isOver`. */
   readonly horizon = $derived((this.info?.ticks ?? 0) + (this.isOver ? MORE_TICKS : 0));
-  /** The final grade of the run past whose end this one goes on. */
+  /** If this run continues past the end of an ancestor, that ancestor's final grade, which still counts. */
   keptGrade: RunGrade | null = $state.raw(null);
-  /** The grade at the cursor, or the last one received; see its `tick`. */
+  /** The grade at the cursor. Until that has arrived, this is the last grade received, so check its `tick`. */
   readonly grade: RunGrade | null = $derived.by(() => {
     if (this.keptGrade && this.cursor >= this.keptGrade.tick) return this.keptGrade;
     return this.inPast && !this.isReplay && !this.isAtFailedCheck
       ? (this.grades.answer ?? this.model.grade)
       : this.model.grade;
   });
-  /** The rubrics have checks for its scenario; those of lessons and of nodes rarely do. */
+  /** Whether the grade has any checks. The scenarios of lessons and of users' nodes rarely have any. */
   readonly isGraded = $derived(scoreOf(this.grade) !== null);
-  /** It has a grade, or a note on why not. */
+  /** Whether the run is a test of the course. It then has a grade, or a note that explains why it has none. */
   readonly hasTest = $derived(this.isReplay || this.isGraded || HAS_TEST.test(this.info?.scenario ?? ""));
-  /** The course grades only its member lists, even if the scenario also has a `CRUD_TEST`. */
+  /** Whether the course grades only the member lists of this run, even if the scenario also has a `CRUD_TEST`. */
   readonly isMembershipTest = $derived(
     Boolean(this.model.grade?.mp1.checks.length) || HAS_MEMBERSHIP_TEST.test(this.info?.scenario ?? ""),
   );
-  /** The verdicts of the properties at the cursor. */
+  /** The status of each checked property at the cursor. */
   readonly verdicts = $derived(propertiesAt(this.properties, this.shown?.tick ?? 0, this.node?.workload?.rule));
-  /** All operations and the grade of the whole run, whatever the cursor shows. */
+  /** All operations of the run, including those after the cursor. */
   readonly allOperations = $derived(this.model.operations);
+  /** The newest grade of the run, wherever the cursor is. */
   readonly lastGrade = $derived(this.keptGrade ?? this.model.grade);
-  /** See `Judged`. */
+  /** The transaction numbers of the operations that failed as the course's test requires. */
   readonly expected = $derived(expectedFailures(this.allOperations, this.lastGrade));
+  /** The transaction numbers of the operations whose answers violate consistency. */
   readonly wrong: ReadonlySet<number> = $derived.by(
     () => new Set(this.histories.answer?.keys.flatMap(({ wrong }) => wrong)),
   );
-  /** Some answers are wrong, and `wrong` does not know yet which. */
+  /** Whether consistency is violated, but the list of wrong answers (`wrong`) has not arrived yet. */
   readonly isChecking = $derived.by(() => this.histories.answer === null && isInconsistent(this.model));
-  /** Why no action can be injected at the cursor; null: it can. In the past it creates a branch. */
+  /** The reason why the user cannot inject an action at the cursor, or null if they can. */
   readonly disabledReason: string | null = $derived.by(() => {
     if (this.source.offline) return "This is a saved run: it is read-only.";
     return this.inPast && !this.isReplay ? null : readOnlyReason(this.info);
@@ -194,12 +214,12 @@ export class Run extends Cursor {
     if (this.inPast || this.info?.state !== "paused") return [];
     return this.info.injected.filter(({ tick }) => tick === this.end).map(({ text }) => text);
   });
-  /** This run and all that share a branch with it, the first one first. */
+  /** This run and all runs related to it by branching, starting with the original run. */
   family: readonly RunInfo[] = $state.raw([]);
   readonly ticks = $derived(Math.max(1, this.info?.ticks ?? 0, this.end));
-  /** Why the last action was rejected; null: it was not. */
+  /** The reason why the last action or command was rejected, or null if it was accepted. */
   rejection: Problem | null = $state.raw(null);
-  /** The state at the cursor, the worst first. */
+  /** Short sentences that describe the state at the cursor, the most serious first. */
   readonly headlines: readonly Headline[] = $derived.by(() => {
     const { shown, keys, operations, properties, marks, node, role, expected } = this;
     const lacking = this.grade?.lacking_evidence;
@@ -208,19 +228,19 @@ export class Run extends Cursor {
       ? headlines({ shown, keys, operations, properties, marks, node, role, expected, isMembershipTest, lacking })
       : [];
   });
-  /** The headlines with the verdict so far: at the end the final one, before it what the checks have decided. */
+  /** The headlines together with the verdict. Before the run ends, the verdict covers only the decided checks. */
   readonly status: readonly Headline[] = $derived.by(() => {
-    // While a user's code is served, a verdict must not be taken for that of other code.
+    // If the user's code is being served, the verdict names the code that ran, so that the two are not confused.
     const isServing = !this.isReplay && servedFiles.all?.some(({ node }) => node !== null);
     const code = isServing ? (this.node?.source ?? "The built-in store") : "";
-    // One run does not show that C++ would pass in the course; its confirmation does.
+    // Only official runs can confirm that C++ passes in the course, so this verdict is limited to "this run".
     const whose = code && this.node?.language === "C++" ? `This run of ${code}` : code;
-    // The verdict is about the whole run, so it is left out where it would belie the points that were kept.
+    // The final verdict covers the whole run, so we omit it if its points differ from those in `keptGrade`.
     const own = this.model.grade;
     if (this.hasEnded && (!this.keptGrade || scoreOf(own)?.won === scoreOf(this.keptGrade)?.won))
       return withVerdict(verdictOf(own, this.operations, this, this.verdicts, whose), this.headlines);
     if (this.grade === this.keptGrade) return this.headlines;
-    // In the past, the grade of a later tick stands in until that of the cursor has arrived.
+    // In the past, `grade` may belong to a later tick until the grade at the cursor has arrived.
     const hasPassed =
       this.grade && this.grade.tick <= this.cursor && this.headlines.every(({ tone }) => tone !== "bad");
     return withVerdict(
@@ -229,85 +249,92 @@ export class Run extends Cursor {
       this.headlines,
     );
   });
-  /** The verdict at the cursor is that the run has passed. */
+  /** Whether the verdict at the cursor says that the run has passed. */
   readonly hasPassed = $derived(
     this.status[0]?.tone === "good" && (this.hasEnded || (this.grade !== this.keptGrade && !!passedChecks(this.grade))),
   );
-  /** The snapshot to which the cursor went when an action made a check fail. */
+  /** The snapshot to which the page moved the cursor after a user's action made a check fail. */
   private failureShown: number | null = $state(null);
-  /** Time has stopped there. The course may decide the check later, so the grade looks ahead. */
+  /** Whether the run is paused at `failureShown`. As the check may be decided later, `grade` is the newest grade. */
   readonly isAtFailedCheck: boolean = $derived.by(() => this.isAtRest && this.cursor === this.failureShown);
-  /** The operation that is under way at the cursor, or has just ended. */
+  /** The operation to draw on the ring. It is in progress at the cursor, or has just ended. */
   readonly currentOperation: OperationView | null = $derived.by(() => {
     const recent = this.operations.filter(({ ended }) => ended === null || this.tick - ended <= AFTERGLOW);
     if (recent.length > FEW_OPERATIONS) {
-      // Time stops after each operation that a person sends, so these follow each other closely.
+      // The run pauses after each operation that the user sends, so these operations are only a few ticks apart.
       const sent = this.info?.injected.at(-1);
       return recent.findLast(({ started }) => started === sent?.tick && !sent.is_fault) ?? null;
     }
     return recent.findLast(({ key }) => key === this.followedKey) ?? recent[0] ?? null;
   });
-  /** The selected operation, as of the cursor. */
+  /** The selected operation as it was at the cursor. */
   readonly operation: OperationView | null = $derived.by(() => {
     const one = this.selection;
     if (one?.type !== "key" || !one.operation) return null;
     return this.operations.find(({ transaction }) => transaction === one.operation) ?? null;
   });
-  /** The key that a person has selected or picked; null: none. */
+  /** The key that the user has selected or has chosen to follow, or null if there is none. */
   readonly pickedKey: string | null = $derived.by(() => {
     const one = this.selection?.type === "peer" ? this.keyBefore : this.selection;
     return one?.type === "key" ? one.key : this.focus.follow;
   });
-  /** The key that the ring follows. A node with a look of its own shows what matters, so none is followed unasked. */
+  /**
+   * The key whose copies the ring shows. It is the user's choice, or else a default key. There is no default for a node
+   * that defines its own label and has no ring positions.
+   */
   readonly followedKey: string | null = $derived(
     this.pickedKey ??
       (this.hasLook && !this.has.positions
         ? null
         : usualKey(this.operations, this.isMembershipTest ? null : (this.info?.tested_key ?? null))),
   );
-  /** What the picture of the cursor needs, once there is a snapshot. */
+  /** The data needed to draw the ring at the cursor. Read this only after the first snapshot has arrived. */
   readonly moment = $derived.by(() => {
     const { shown, info, operations, properties, expected, wrong, tracks, ringAttributes } = this;
     return { shown: shown!, info: info!, operations, properties, expected, wrong, tracks, ringAttributes };
   });
-  /** Opens a new branch; `focus`: what is to differ there. */
+  /** Called to navigate to a new branch. `focus` holds the parts of the focus that should change there. */
   onBranch: (branch: RunInfo, focus?: Partial<Focus>) => void = () => {};
-  /** Of a replay: number of its submission, if there are several. */
+  /** For a log replay, the number of the submission that the log belongs to. It is null unless there are several. */
   submission: number | null = $state(null);
 
   readonly story: RunStory;
-  /** The explanation for the open question of *Why?*. */
+  /** Fetches and holds the explanation for the question that is open in the *Why?* panel. */
   readonly why = new LatestQuery((question, signal) => this.source.fetch("why", question, signal), { clears: true });
-  /** Index of the step of that explanation that the user has opened. */
+  /** The index of the explanation's step that is open, or null if none is. */
   step: number | null = $state(null);
-  /** The tick to which that has moved the cursor. */
+  /** The tick to which `openStep` last moved the cursor. */
   private stepTick = 0;
-  /** The explanation has moved the cursor to its deciding moment, or a link has named the tick. */
+  /** Whether the cursor is already placed for the open explanation, by one of its steps or by a tick in the URL. */
   isMomentShown: boolean;
 
-  /** A plain field, since a component that is being destroyed would read an old value of a state. */
+  /** This is not a `$state`, because a component that is being destroyed would read an outdated value. */
   private playback = UNTOUCHED;
+  /** A reactive copy of `playback` for the views. */
   private shownPlayback = $state.raw(UNTOUCHED);
-  /** Time stands still while a person chooses an action. */
+  /** Whether playback is on hold while the user chooses an action. */
   readonly isHeld = $derived(this.shownPlayback.held !== null);
-  /** The page has paused the run, because all that followed from an action is over. */
+  /** Whether the page has paused the run because the effects of the user's action are over. */
   readonly isAtRest = $derived(this.shownPlayback.hasPlayedOut && this.info?.state === "paused");
   readonly hasJustStopped = $derived(this.shownPlayback.hasJustStopped);
-  /** The cursor when *Why?* was asked; null: at the newest snapshot; undefined: a link has asked. */
+  /** The cursor when *Why?* was opened. It is null for the newest snapshot, and undefined if a URL opened the panel. */
   private askedAt: number | null | undefined;
-  /** The key that was selected before the peer: whoever crashes its replicas one by one wants to see it again. */
+  /** The selection before a peer was selected. It is restored after an action, so the user sees the key again. */
   private keyBefore: Selection | null = $state.raw(null);
-  /** The branch that is being opened. */
+  /** The request for a branch that is in progress, if any. */
   private opening: BranchBody | null = null;
+  /** The speed that the user last chose, in ticks per second. */
   private pace = $state(NORMAL);
   /** Number of speed changes that the server has not answered yet. */
   private pendingSpeeds = 0;
+  /** The newest model. It is copied to `model` in the next animation frame. */
   private next: RunModel;
   private frameRequest = 0;
   private isClosed = false;
   private seeking = false;
+  /** The pending request that makes the server compute more ticks, if any. */
   private computing: Promise<void> | null = null;
-  /** Ticks that are computed or requested. */
+  /** The snapshot up to which `follow` has requested ticks from the server. */
   private computed = 0;
   private readonly grades = new LatestQuery((query) => this.source.fetch("grade", query), {
     interval: 120,
@@ -316,7 +343,7 @@ export class Run extends Cursor {
   private readonly histories = new LatestQuery((query) => this.source.fetch("consistency", query), { interval: 1000 });
   readonly source: RunSource;
 
-  /** `tick`: number of the snapshot to show; null: follow the run. */
+  /** Open the run `id` at snapshot `tick`. If `tick` is null, the cursor follows the newest snapshot. */
   constructor(
     readonly id: string,
     tick: number | null,
@@ -347,26 +374,30 @@ export class Run extends Cursor {
     this.source.close();
   }
 
-  /** Add to the appearances of the peers what their node shows. */
+  /** Return the peers' appearances with the attributes, labels and colours of the user's node added. */
   withNode(states: readonly PeerAppearance[]): readonly PeerAppearance[] {
     return withLooks(withAttributes(states, this.shown!, this.tracks, this.ringAttributes), this.shown!);
   }
 
-  /** Whether a topic is available, or exactly this `query` of it. */
+  /** Return whether `topic` can be fetched for this run. If `query` is given, test that particular query. */
   canAnswer(topic: Topic, query?: string): boolean {
-    // Not every node promises it: a counter that merges does not.
+    // Not every node promises consistency. A counter that merges its replicas does not, for example.
     if (topic === "consistency" && this.node && !this.properties.some(({ name }) => name === topic)) return false;
     return this.source.canAnswer(topic, query) && !(this.isReplay && SIMULATED_ONLY.includes(topic));
   }
 
   // --- selection ---
 
-  /** Return the route to the same selection at another snapshot; null: the newest. */
+  /** Return the route to the current view at snapshot `tick`, or at the newest snapshot if `tick` is null. */
   routeAt(tick: number | null): RunRoute {
     return runRoute(this.id, { ...this.focus, observer: this.observer, tick });
   }
 
-  /** Return the route to the same view of another run, which may lack what a question or an operation's number means. */
+  /**
+   * Return the route to the current view in the run `other`, at snapshot `tick`.
+   *
+   * The *Why?* question and the selected operation are dropped, because they may not exist in that run.
+   */
   routeIn(other: string, tick: number | null): RunRoute {
     const selection = this.selection?.type === "key" ? { ...this.selection, operation: null } : this.selection;
     return { ...this.routeAt(tick), run: other, why: null, selection };
@@ -377,7 +408,8 @@ export class Run extends Cursor {
   }
 
   set selection(selection: Selection | null) {
-    const before = untrack(() => this.selection); // else an effect that selects would depend on itself
+    // Without `untrack`, an effect that sets the selection would depend on it, and so trigger itself.
+    const before = untrack(() => this.selection);
     if (before?.type !== "peer") this.keyBefore = before;
     this.focus.selection = selection;
     this.focus.inspect = false;
@@ -387,18 +419,18 @@ export class Run extends Cursor {
     this.selection = peer === null ? null : { type: "peer", peer };
   }
 
-  /** Select a peer to show what it holds, without offering its actions. */
+  /** Select a peer to show its contents, without offering actions for it. */
   inspectPeer(peer: number): void {
     this.selectPeer(peer);
     this.focus.inspect = true;
   }
 
-  /** Select a key and an operation on it. */
+  /** Select a key and, optionally, an operation by its transaction number. A null key clears the selection. */
   selectKey(key: string | null, operation: number | null = null): void {
     this.selection = key === null ? null : { type: "key", key, operation };
   }
 
-  /** The peer whose local view is shown; null: the actual state, also if that peer does not exist. */
+  /** The peer whose member list is shown instead of the actual state. It is null if none is chosen or available. */
   get observer(): number | null {
     const wanted = this.focus.observer;
     if (wanted === null || !this.shown) return wanted;
@@ -409,7 +441,11 @@ export class Run extends Cursor {
     this.focus.observer = observer;
   }
 
-  /** Open a question of *Why?*, and select the operation that it is about. The answer then moves the cursor to the deciding moment. */
+  /**
+   * Open a question in the *Why?* panel, and select the operation that the question is about, if any.
+   *
+   * When the explanation arrives, the cursor moves to its decisive tick.
+   */
   askWhy(question: string | null): void {
     this.isMomentShown = false;
     if (this.focus.why === null) this.askedAt = this.next.pastTick;
@@ -419,7 +455,7 @@ export class Run extends Cursor {
     if (key !== undefined) this.selectKey(key, about);
   }
 
-  /** Close the explanation. If it has moved the cursor, that goes back to where the question was asked. Time goes on. */
+  /** Close the *Why?* panel and end any hold. If the cursor is still at the open step, move it back to where it was. */
   closeWhy(): void {
     const isAtStep = this.step !== null && this.stepTick === this.tick;
     this.focus.why = null;
@@ -428,7 +464,7 @@ export class Run extends Cursor {
     this.release();
   }
 
-  /** Open a step of the explanation; the cursor moves to `tick`, by default that of the step. */
+  /** Open the explanation's step with index `step`, and move the cursor to `tick` (by default, the step's tick). */
   openStep(step: number, tick?: number): void {
     const found = this.why.answer?.steps[step];
     if (!found) return;
@@ -440,7 +476,7 @@ export class Run extends Cursor {
 
   // --- time ---
 
-  /** Ticks per second, see `SPEEDS`. All viewers of a simulated run share it. */
+  /** The speed in ticks per second, where 0 means as fast as possible. All viewers of a simulated run share it. */
   get speed(): number {
     return this.isSimulated ? (this.info?.speed ?? 0) : this.pace;
   }
@@ -452,11 +488,12 @@ export class Run extends Cursor {
     void this.control("speed", value).finally(() => this.pendingSpeeds--);
   }
 
-  /** Existing snapshots have no "fastest". */
+  /** The speeds on offer. "fastest" is only available if the server computes the ticks. */
   readonly speeds = $derived.by(() => SPEEDS.filter(([speed]) => speed > 0 || this.isSimulated));
 
-  /** Select the next higher (1) or lower (-1) speed. Counts from the last requested one: keys may repeat faster than answers arrive. */
+  /** Switch to the next higher (1) or lower (-1) speed. */
   changeSpeed(step: 1 | -1): void {
+    // Start from the last requested speed, because key presses may repeat faster than the server responds.
     const now = this.pendingSpeeds || !this.isSimulated ? this.pace : this.next.info?.speed;
     const next = this.speeds[this.speeds.findIndex(([speed]) => speed === now) + step];
     if (next) this.speed = next[0];
@@ -471,14 +508,14 @@ export class Run extends Cursor {
   }
 
   seek(tick: number): void {
-    const wanted = Math.max(1, Math.round(tick)); // snapshot 0 is empty
+    const wanted = Math.max(1, Math.round(tick)); // Snapshot 0 is empty.
     if (wanted >= (this.next.live?.tick ?? Infinity)) return this.update({ type: "live" });
     this.update({ type: "seek", tick: wanted });
     if (!this.isReplay) this.grades.request(`tick=${wanted}`);
     void this.fetchPast();
   }
 
-  /** Play from the first tick: the ticks that are computed already as a replay, and then the run itself. */
+  /** Replay the run from its first tick, and then follow it live. A run that has only just started is resumed. */
   playFromStart(): void {
     if (this.end <= JUST_BEGUN) {
       if (this.info?.state === "paused") void this.control("resume");
@@ -502,31 +539,31 @@ export class Run extends Cursor {
     void this.handle({ type: "skip" });
   }
 
-  /** At the end of a paused run, a step forward computes more ticks. */
+  /** Move the cursor by `ticks`. Moving forward from the newest snapshot of a paused run computes more ticks. */
   override move(ticks: number): void {
     if (ticks < 0 || this.next.pastTick !== null) return super.move(ticks);
     this.playing = false;
     if (this.info?.state === "paused") void this.control("step", ticks);
   }
 
-  /** In the past, replay; at the end, pause or resume the run, or go on past its end. */
+  /** Handle the play button: start or stop a replay, pause or resume the run, or continue it past its end. */
   override togglePlay(): void {
     if (this.isAtFailedCheck && !this.hasJustStopped) this.goToEnd();
     void this.handle({ type: "toggle" });
   }
 
-  /** Stop time while a person chooses an action, so that it takes effect in the tick that they see. */
+  /** Pause while the user chooses an action, so that the action takes effect in the tick on screen. */
   hold(): void {
     void this.handle({ type: "hold" });
   }
 
-  /** Let time go on, if `hold` has stopped it and no explanation is open. */
+  /** Resume playback if `hold` has paused it, unless the *Why?* panel is open. */
   release(): void {
-    // Later, since the caller may be a component that is being destroyed, and would see an old focus.
+    // This is deferred because the caller may be a component that is being destroyed, which sees an outdated focus.
     queueMicrotask(() => this.focus.why === null && void this.handle({ type: "release" }));
   }
 
-  /** Leave the run as it is from now on: every action creates a branch. */
+  /** Protect this run from the user's actions. From now on, every action creates a branch instead. */
   beGuest(): void {
     this.playback = { ...this.playback, isGuest: true };
   }
@@ -542,7 +579,7 @@ export class Run extends Cursor {
     };
   }
 
-  /** Carry out what `transition` makes of an event. A command waits only for a request before it. */
+  /** Pass an event to the playback state machine, and execute the resulting commands in order. */
   private async handle(event: PlaybackEvent): Promise<void> {
     const [playback, ...commands] = untrack(() => transition(this.playback, event, this.situationIn(this.next)));
     this.playback = this.shownPlayback = playback;
@@ -564,13 +601,13 @@ export class Run extends Cursor {
     rewind: () => this.seek(0),
     freezeView: () => this.seek(this.position - 1),
     followLive: () => this.goToEnd(),
-    // The run that has ended stays as it is, with its grade, id and log.
+    // Continuing in a branch keeps the finished run unchanged, with its grade, id and log.
     goOnPastEnd: () => this.openBranch({ tick: this.position, ticks: this.position + MORE_TICKS }, {}, "plays"),
     branch: () => this.openBranch({ tick: this.position }, { story: this.focus.story }),
     branchAndPlay: () => this.openBranch({ tick: this.position }, { story: this.focus.story }, "plays"),
   };
 
-  /** Pause at a snapshot, which may have to be computed first. */
+  /** Pause at snapshot `tick`. If the run has not reached it yet, wait until the server has computed it. */
   async pauseAt(tick: number): Promise<void> {
     this.playing = false;
     await this.computing;
@@ -578,16 +615,16 @@ export class Run extends Cursor {
     await this.computing;
   }
 
-  /** Show the end of a tick. If the run has not come that far, compute it, and pause there. */
+  /** Show the state at the end of `tick`. If the run has not reached that tick, compute up to it and pause. */
   goAheadTo(tick: number): void {
     if (tick >= this.ticks - 1 && this.isSimulated) return this.skipToEnd();
     if (snapshotAfter(tick) <= this.end || !this.isSimulated) return this.goToMark(tick);
-    // A run that is playing may be a few ticks further than the page knows, and so pause too late.
+    // A playing run may be a few ticks ahead of the page and pause too late, so we move the cursor afterwards.
     void this.pauseAt(snapshotAfter(tick)).then(() => this.goToMark(tick));
   }
 
   protected override follow(due: number): void {
-    // Steps count from the end of the run, which only the first frame tells.
+    // A step is relative to the newest snapshot, which is unknown until the first frame arrives.
     if (this.isSimulated && !this.next.live) return;
     const known = Math.max(this.computed, this.next.live?.tick ?? 0);
     if (due < known || !this.isSimulated) return this.seek(due);
@@ -597,14 +634,14 @@ export class Run extends Cursor {
     this.computing = this.control("step", due - known).finally(() => (this.computing = null));
   }
 
-  /** Fetch the requested past snapshot: one request at a time, then the latest one. */
+  /** Fetch the past snapshot at the cursor. If the cursor moves meanwhile, fetch again for its new position. */
   private async fetchPast(): Promise<void> {
     if (this.seeking) return;
     this.seeking = true;
     let requested = -1;
     while (this.next.pastTick !== null && this.next.pastTick !== requested) {
       if (this.next.live && this.next.pastTick >= this.next.live.tick) {
-        this.update({ type: "live" }); // a URL may contain a future tick
+        this.update({ type: "live" }); // A URL may contain a future tick.
         break;
       }
       requested = this.next.pastTick;
@@ -617,7 +654,7 @@ export class Run extends Cursor {
     this.seeking = false;
   }
 
-  /** Wait until the snapshot at the cursor is shown; after a move, the one from before stays for a moment. */
+  /** Wait until the snapshot at the cursor has been fetched, and copy it to `model` at once. */
   async catchUp(): Promise<void> {
     while (this.seeking && !this.playing) await new Promise(requestAnimationFrame);
     this.model = this.next;
@@ -625,22 +662,26 @@ export class Run extends Cursor {
 
   // --- actions ---
 
+  /** Send a playback command to the server. `value` is the number of ticks for "step", or the new speed for "speed". */
   async control(control: Control, value: number | null = null): Promise<void> {
     void this.handle({ type: "sent", control });
     const answer = await this.source.control(control, value);
     if (!isProblem(answer)) return this.update({ type: "info", info: answer });
-    // The run has reached its end before the command arrived, so there is nothing left to play.
+    // The run finished before the command arrived. That is not an error.
     if (isOfKind(answer, "ended")) return;
     if (!isNotYours(answer)) return this.showRejection(answer);
     await this.handle({ type: "refused", control });
   }
 
   /**
-   * Inject an action at the cursor, and let time run, so that it shows at once. Returns whether it was accepted.
+   * Inject an action at the cursor and resume the run, so that the effect shows at once.
    *
-   * `line`: a timeline line without `AT <tick>`, or several for one tick.
-   * A run that stood still stops again when the consequences are over.
-   * `onRejected` tells of a line that the server does not accept; by default a toast does.
+   * The action goes into a new branch if the cursor is in the past, or if the run has finished or is someone else's. A
+   * run that was paused pauses again when the effects are over.
+   *
+   * @param line A scenario line without `AT <tick>`, such as `FAIL 3`, or several lines for the same tick.
+   * @param onRejected Called if the server rejects the line. By default, a toast shows the problem.
+   * @returns Whether the action was accepted.
    */
   async act(
     line: string | readonly string[],
@@ -654,7 +695,7 @@ export class Run extends Cursor {
     const { position: tick, focus, selection } = this;
     const situation = this.situationIn(this.next);
     const stops = stopsAfterAction(this.playback, situation);
-    // What served to choose the action makes room for the parts that show its effect.
+    // Close the panels that were used to choose the action, so that its effect is visible.
     const watching = {
       why: null,
       panel: focus.panel === "faults" ? null : focus.panel,
@@ -681,14 +722,16 @@ export class Run extends Cursor {
     return true;
   }
 
-  /** Play a branch in which `line` takes effect at an earlier `tick`. */
+  /** Open and play a branch in which the action `line` is injected at `tick`. Resolves to null if that is rejected. */
   actAt(tick: number, line: string): Promise<RunInfo | null> {
     return this.openBranch({ tick, line, ticks: this.lengthOfBranch(tick) }, {}, "playsOut");
   }
 
   /**
-   * Whether what followed from an action has been seen: the answer to an operation; after a fault a failed check, or
-   * else recovery and the whole grade.
+   * Return whether the effects of an injected action are over, so that the run can pause.
+   *
+   * For an operation, that is when it has ended. For a fault, it is when a check has failed, or else when the group has
+   * settled and all checks are decided.
    */
   private isPlayedOut({ tick, is_fault }: ActionInfo): boolean {
     const { live, info, operations, properties, grade } = this.next;
@@ -701,18 +744,18 @@ export class Run extends Cursor {
     return !awaitsChecks && settledAt(tick, properties, patienceOf(info), live.tick) !== null;
   }
 
-  /** Pause, and show the tick at which a check has failed, if one has. */
+  /** Pause the run. If the action is a fault and a check has failed since then, move the cursor to that failure. */
   private async stopAfter({ tick, is_fault }: ActionInfo): Promise<void> {
     const { grade, operations, info, pastTick } = this.next;
     const failure = is_fault && !this.keptGrade ? failureSince(tick, grade, operations) : null;
     if (info?.state !== "running") return;
     await this.handle({ type: "playedOut" });
     this.failureShown = failure === null ? null : snapshotAfter(failure);
-    // A cursor that a person has placed stays there.
+    // Do not move a cursor that the user has placed in the past.
     if (this.failureShown !== null && pastTick === null && this.next.pastTick === null) this.seek(this.failureShown);
   }
 
-  /** Undo the last injected action: remove it if it is pending, else create a branch without it. */
+  /** Undo the last injected action. If it has already taken effect, open a branch that forks just before it. */
   async undo(): Promise<void> {
     const last = this.info?.injected.at(-1);
     if (!last || !this.isSimulated) return;
@@ -731,45 +774,54 @@ export class Run extends Cursor {
     await this.branch(last.tick, `without ${undone.join(", ")}`.slice(0, MAX_LABEL_LENGTH));
   }
 
-  /** Create a paused branch at snapshot `tick`, and open it; null if it was rejected. */
+  /** Create a paused branch at snapshot `tick`, and open it. Resolves to null if that is rejected. */
   branch(tick = this.position, label = ""): Promise<RunInfo | null> {
     return this.openBranch({ tick, label, ticks: this.lengthOfBranch(tick) });
   }
 
-  /** 0: as long as this run. Near its end, a branch gets the ticks that a fault needs to show its effect. */
+  /**
+   * Return the length in ticks for a branch that forks at `tick`, where 0 means as long as this run.
+   *
+   * A branch near the end is made longer, so that a fault has time to show its effect.
+   */
   private lengthOfBranch(tick: number): number {
     return tick < this.info!.ticks && (this.isGraded || tick + 2 * patienceOf(this.info!) < this.info!.ticks)
       ? 0
       : tick + MORE_TICKS;
   }
 
-  /** Open a paused branch at snapshot `tick`, in which the workbench suggests actions. */
+  /** Open a paused branch at snapshot `tick`, and offer `suggestions` there as actions to try. */
   async tryAt(tick: number, suggestions: readonly Suggestion[]): Promise<RunInfo | null> {
     if (tick > this.end) await this.pauseAt(tick);
     return this.openBranch({ tick, ticks: tick + MORE_TICKS }, { suggestions, tab: null });
   }
 
-  /** How the run can be made to fail; null: it has not passed, or no way is known. */
+  /** A suggestion for making this run fail. It is null if the run has not passed, or if there is nothing to suggest. */
   readonly challenge = $derived.by(() => {
     const isDecided = this.grade !== null && !scoreOf(this.grade)?.open;
     const isWell = this.hasPassed || (this.isOver && isDecided && !this.status.some(({ tone }) => tone === "bad"));
     return isWell && this.isSimulated && !this.keptGrade ? challengeOf(this.info!, this.operations, this.grade!) : null;
   });
 
-  /** Go back to where the run can be made to fail, and suggest how. */
+  /** Move the cursor back to the challenge's snapshot, and offer the action that should make the run fail. */
   takeChallenge({ tick, key, suggestion }: Challenge): void {
     Object.assign(this.focus, { suggestions: [suggestion], follow: key, selection: null, tab: null });
     this.goTo(tick);
   }
 
-  /** Inject the next suggestion, and play. */
+  /** Inject the first suggested action, and remove it from the suggestions unless it is rejected. */
   async followSuggestion(): Promise<void> {
     const all = this.focus.suggestions;
-    this.focus.suggestions = all.slice(1); // first, since the action may open a branch
+    // Remove the suggestion first, because the action may open a branch, which copies the focus.
+    this.focus.suggestions = all.slice(1);
     if (!(await this.act(all[0]!.line))) this.focus.suggestions = all;
   }
 
-  /** `then`: the branch waits, plays, or plays until the consequences of its action are over. */
+  /**
+   * Create a branch and navigate to it. Resolves to null if it is rejected, or if another branch is being opened.
+   *
+   * @param then Whether the branch stays paused, plays, or plays until the effects of its action are over.
+   */
   private async openBranch(
     wanted: BranchBody,
     focus: Partial<Focus> = {},
@@ -777,7 +829,8 @@ export class Run extends Cursor {
     onRejected = (problem: Problem) => this.showRejection(problem),
   ): Promise<RunInfo | null> {
     if (this.opening) {
-      // The same action again is a double click. Another gets a toast, which outlasts this page, unlike `onRejected`.
+      // The same action again is just a double click. A different action is reported in a toast and not by
+      // `onRejected`, because a toast stays visible after the branch has opened.
       if (wanted.line && String(wanted.line) !== String(this.opening.line))
         this.showRejection(problem(409, "Not done", `A branch was just being opened. Try “${wanted.line}” again.`));
       return null;
@@ -825,7 +878,7 @@ export class Run extends Cursor {
     if (this.next.missed) void this.source.watch();
     if (message.type === "linked" && message.link === "live") void this.load();
     if (message.type === "frame" && this.next.pastTick !== null && !this.next.past) void this.fetchPast();
-    // A hidden page gets no animation frames; its model is up to date when it is shown again.
+    // A hidden page gets no animation frames, but `next` stays current and is drawn when the page is shown again.
     this.frameRequest ||= requestAnimationFrame(() => {
       this.frameRequest = 0;
       this.model = this.next;
@@ -841,7 +894,7 @@ export class Run extends Cursor {
         const ended = continuedRun(info, this.family);
         this.keptGrade = ended && (await fetchTopic(ended.id, "grade").catch(() => null));
       });
-      // The socket may overtake this answer, and sends no grade a second time.
+      // A newer grade may arrive on the socket during this request. It is not sent again, so do not overwrite it.
       const known = this.next.grade;
       const grade = await this.source.fetch("grade");
       if (this.next.grade === known) this.update({ type: "grade", grade });
@@ -851,12 +904,12 @@ export class Run extends Cursor {
     }
   }
 
-  /** Reload the list of branches. */
+  /** Reload `family`, the list of runs that are related to this run by branching. */
   async loadFamily(): Promise<void> {
     if (!this.isReplay) this.family = await this.source.fetch("family").catch(() => this.family);
   }
 
-  /** Load the grade of a replay from its grading, if the server still has it. */
+  /** Load the grade of a log replay from the grading of the uploaded logs, if the server still has that grading. */
   private async loadGrading({ id, grading, ticks }: RunInfo): Promise<void> {
     const found = grading === null ? null : await readGrading(grading).catch(() => null);
     const grade = found && gradeOfReplay(found.sets, id, ticks);

@@ -1,4 +1,4 @@
-/** The page's model of one run: an immutable value, updated only by `reduce`. */
+/** The data that the page has received about one run. The model is immutable, and `reduce` returns updated copies. */
 import type {
   AttributeChange,
   Frame,
@@ -14,35 +14,38 @@ import type {
   Snapshot,
 } from "../wire";
 
+/** The state of the connection to the run's source. */
 export type Link = "connecting" | "live" | "lost";
 
 export interface RunModel {
   readonly run: string;
   readonly link: Link;
-  /** Why the run cannot be shown. */
+  /** The error that prevents the run from being shown, if any. */
   readonly problem: Problem | null;
   readonly info: RunInfo | null;
   readonly grade: RunGrade | null;
-  /** The newest snapshot. Keys and ages that its frame omits come from an earlier one. */
+  /** The newest snapshot. If its frame omitted the keys or the heartbeat ages, they come from an earlier snapshot. */
   readonly live: Snapshot | null;
-  /** The past snapshot that is shown; null: follow the run. */
+  /** The past snapshot on screen, or null while the newest snapshot is shown. */
   readonly past: Snapshot | null;
-  /** Number of the requested past snapshot; null: follow the run. `past` may lag behind it. */
+  /** The number of the requested past snapshot, or null to follow the newest. `past` changes once it has arrived. */
   readonly pastTick: number | null;
-  /** Number of the last frame applied. */
+  /** The sequence number of the last frame that was applied. */
   readonly number: number;
-  /** A frame was missed: only a complete one can be applied. */
+  /** Whether a frame was missed. Incremental frames are then ignored until a complete frame arrives. */
   readonly missed: boolean;
   readonly operations: readonly OperationView[];
   readonly marks: readonly Mark[];
   readonly series: Series;
-  /** All changes of verdicts, in order of time. */
+  /** Every change of a property's status, oldest first. */
   readonly properties: readonly PropertyChange[];
   readonly attributes: readonly AttributeChange[];
+  /** For each attribute that changes too often to record, the tick from which its changes are missing. */
   readonly cutOff: History["cut_off"];
   readonly output: readonly PrintedLine[];
 }
 
+/** A change to the model. "seek" and "live" move the cursor, and the other types carry data from the source. */
 export type ModelUpdate =
   | { type: "linked"; link: Link }
   | { type: "frame"; frame: Frame }
@@ -87,6 +90,7 @@ export function emptyModel(run: string): RunModel {
   };
 }
 
+/** Return the model with `update` applied. A frame, info or grade that belongs to another run is ignored. */
 export function reduce(model: RunModel, update: ModelUpdate): RunModel {
   switch (update.type) {
     case "linked":
@@ -109,7 +113,7 @@ export function reduce(model: RunModel, update: ModelUpdate): RunModel {
   }
 }
 
-/** Frames may overtake an answer from REST, and after the last frame nothing would correct its state. */
+/** Return `info`, but keep the model's tick and state if they are newer. Frames can overtake a REST response. */
 function freshInfo({ info: known, live }: RunModel, info: RunInfo): RunInfo {
   return known && live && info.tick < live.tick ? { ...info, tick: live.tick, state: known.state } : info;
 }
@@ -132,7 +136,7 @@ function applyFrame(model: RunModel, frame: Frame): RunModel {
   };
 }
 
-/** Fill in what a frame omits because it is unchanged (keys) or large (ages). */
+/** Copy omitted fields from the previous snapshot. A frame omits keys that are unchanged, and ages that are large. */
 function fillOmitted(snapshot: Snapshot, before: Snapshot | null): Snapshot {
   if (!before || (snapshot.keys && snapshot.ages)) return snapshot;
   const sameSize = before.peers.length === snapshot.peers.length && before.ages_side === snapshot.ages_side;
@@ -155,7 +159,7 @@ function applyHistory(model: RunModel, history: History): Partial<RunModel> {
   };
 }
 
-/** Both lists are sorted by transaction; newer versions of an operation replace older ones. */
+/** Return `known` with changed operations replaced and new ones appended. Both lists must be sorted by transaction. */
 function mergeOperations(known: readonly OperationView[], update: readonly OperationView[]): readonly OperationView[] {
   if (!update.length) return known;
   if (!known.length) return update;

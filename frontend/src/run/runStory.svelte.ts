@@ -1,21 +1,21 @@
-/** The story of a run. Kept with the run, so that reopening it does not load it again. */
+/** Loads and caches a run's story, which presents the run as a sequence of scenes with captions. */
 import type { Lesson, Problem } from "../wire";
 import { ApiError, problem } from "./api";
 import type { RunSource } from "./source";
 
 export class RunStory {
-  /** null: not loaded. */
+  /** The story in the form of a lesson, or null until its first version has arrived. */
   lesson: Lesson | null = $state.raw(null);
   problem: Problem | null = $state.raw(null);
-  /** More versions will arrive; the first has only the opening scene. */
+  /** Whether more detailed versions are still to come. The first version has only the opening scene. */
   loading = $state(false);
   private request = new AbortController();
-  /** Injected actions at the time of the last request. */
+  /** The injected actions at the time of the last request, one per line. */
   private actions: string | null = null;
 
   constructor(private readonly source: RunSource) {}
 
-  /** Load the story, again if the injected `actions` have changed since. */
+  /** Load the story, unless it was already requested for the same injected `actions`. */
   async load(actions: readonly string[]): Promise<void> {
     const wanted = actions.join("\n");
     if (wanted === this.actions) return;

@@ -1,4 +1,4 @@
-/** A saved run as a source: complete and read-only. */
+/** A `RunSource` that reads a saved run embedded in the page, without a server. */
 import type {
   Frame,
   History,
@@ -18,38 +18,40 @@ import { isGossip, sentIn } from "./messages";
 import type { Answers, RunSource, Topic } from "./source";
 import type { ModelUpdate } from "./runModel";
 
-/** Content of the file, as the server writes it. */
+/** The contents of a saved run, as the server writes them. */
 export interface SavedRun {
   readonly info: RunInfo;
   readonly history: History;
+  /** The first snapshot in full, followed by the difference to each later snapshot. */
   readonly pictures: readonly [Snapshot, ...SavedDifference[]];
   readonly grades: readonly RunGrade[];
   readonly consistency: KeyHistories;
   readonly story: Lesson;
   readonly messages: MessageWindow | null;
-  /** Explanations by question. */
+  /** The saved *Why?* explanations, keyed by the query string of their question. */
   readonly why: Readonly<Record<string, Explanation>>;
-  /** By their `other_run`; each has only the snapshots of their steps. */
+  /** The alternative runs that explanations refer to, by `other_run`. Only the snapshots of their steps are saved. */
   readonly other_runs: Readonly<Record<string, Pick<SavedRun, "history" | "pictures">>>;
 }
 
+/** A change to a list: either the whole new list, or the changed indexes (`at`) and their new values (`to`). */
 type ElementChanges<T> =
   { readonly all: readonly T[] | null } | { readonly at: readonly number[]; readonly to: readonly T[] };
 
-/** What differs from the snapshot before. */
+/** The fields of a snapshot that differ from the previous snapshot. */
 export type SavedDifference = Partial<Omit<Snapshot, "peers" | "keys">> & {
   readonly peers?: ElementChanges<PeerView>;
   readonly keys?: ElementChanges<KeyView>;
 };
 
-/** Decode base64 of deflated JSON. */
+/** Decode a saved run from JSON that was compressed with deflate and then encoded as base64. */
 export async function decodeSavedRun(text: string): Promise<SavedRun> {
   const bytes = Uint8Array.from(atob(text.trim()), (letter) => letter.charCodeAt(0));
   const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("deflate"));
   return (await new Response(stream).json()) as SavedRun;
 }
 
-/** Return all snapshots; each shares unchanged parts with the one before. */
+/** Rebuild all snapshots from the first one and the saved differences. Unchanged parts are shared, not copied. */
 export function restoreSnapshots([first, ...differences]: SavedRun["pictures"]): Snapshot[] {
   let last = first;
   return [
@@ -73,13 +75,13 @@ function applyDifference<T>(before: readonly T[] | null, changes: ElementChanges
   return after;
 }
 
-/** Return the grade at `tick`: the last change up to it. */
+/** Return the grade at snapshot `tick`, given `grades`, which has one entry for each change of the grade. */
 export function gradeAt(grades: readonly RunGrade[], tick: number): RunGrade {
   const last = grades.findLast((grade) => grade.tick <= tick) ?? grades[0]!;
   return { ...last, tick };
 }
 
-/** Return the messages that match a query. Same selection as the server's `MessageQuery`. */
+/** Return the saved messages that match `query`. The filters are the same as in the server's `MessageQuery`. */
 export function selectMessages(all: MessageWindow, query: URLSearchParams): MessageWindow {
   const number = (name: string, fallback: number) => Number(query.get(name) ?? fallback);
   const [first, until] = [number("from", 0), Math.min(number("to", all.until), all.until)];
@@ -95,7 +97,7 @@ export function selectMessages(all: MessageWindow, query: URLSearchParams): Mess
       (!kind || all.kinds[i] === kind) &&
       (!peer || all.sources[i] === peer || all.targets[i] === peer) &&
       (!transaction || all.transactions[i] === transaction) &&
-      // Only the first keys of a message are listed: the others may include this one.
+      // Only the first few keys of a message are saved, so a message with more keys may match too.
       (!key || all.keys[i]!.includes(key) || all.more_keys[i]! > 0);
     if (fits) counts[tick - first]!++;
     return fits ? i : [];
@@ -117,6 +119,7 @@ export function selectMessages(all: MessageWindow, query: URLSearchParams): Mess
 
 const READ_ONLY = problem(409, "Not done", "This is a saved run: it is read-only.");
 
+/** Serves a saved run from memory. Every command that would change the run is rejected. */
 export class SavedSource implements RunSource {
   readonly offline = true;
   private readonly snapshots: readonly Snapshot[];
@@ -134,7 +137,7 @@ export class SavedSource implements RunSource {
     private readonly update: (message: ModelUpdate) => void,
   ) {
     this.snapshots = restoreSnapshots(saved.pictures);
-    // Not synchronously: the caller must have the source before its first update.
+    // This is deferred, because the caller must have stored the source before the first update arrives.
     queueMicrotask(() => void this.watch());
   }
 

@@ -1,4 +1,4 @@
-/** Starts runs: from stored scenarios, files, or edited text. */
+/** Starts a run from a stored scenario, a user's file or edited text, and opens the run's page. */
 import { namesNode, withSetting } from "./confSettings";
 import { runRoute } from "../routing/routes";
 import { router } from "../routing/router.svelte";
@@ -14,17 +14,21 @@ export interface RejectedText {
   readonly problem: Problem;
 }
 
-/** A demo of the static site is complete from the start, and is played as a replay. */
+/** Open a run's page. A demo on the static site has already finished, so it is replayed from the start. */
 const openPlaying = ({ id, state }: RunInfo) => router.go(runRoute(id, { play: state === "finished" }));
 
 class Loader {
   /** The last scenario that the server rejected. */
   rejected: RejectedText | null = $state.raw(null);
-  /** A file with mistakes, which is open in the editor. */
+  /** A user's file that is not a valid scenario, and is therefore open in the editor. */
   faulty: { readonly file: string; readonly name: string; readonly text: string } | null = $state.raw(null);
   busy = $state(false);
 
-  /** Start a file's scenario, or else open the editor with its mistakes. The user's own node plays it, unless a run without that is open. */
+  /**
+   * Start the scenario or recording in `file`. If the scenario has mistakes, open it in the editor instead.
+   *
+   * A scenario that names no node runs the user's served node, unless the open run uses other code.
+   */
   async file(file: File, seed?: number): Promise<void> {
     let editable: Loader["faulty"] = null;
     const read = async () => {
@@ -41,23 +45,27 @@ class Loader {
       [this.faulty, this.rejected] = [editable, null];
   }
 
-  /** Start a stored scenario. `node`: the reference of the node that plays it, instead of its own peers. */
+  /** Start the stored scenario `name`. If `node` is given, the peers run the node with that reference. */
   scenario(name: string, seed?: number, node?: string | null): Promise<void> {
     return this.attempt(name, () => ({ scenario: name, seed, ...(node ? { node } : {}) }), openPlaying);
   }
 
-  /** Start a stored scenario in which all peers run the node with this reference. */
+  /** Start a copy of a stored scenario, with its `NODE` setting changed to `node`. */
   withNode({ name, text }: ScenarioInfo, node: string, seed?: number): Promise<void> {
     return this.attempt(name, () => ({ name, text: withSetting(text, "NODE", node), seed }), openPlaying);
   }
 
-  /** Start the scenario of a run again, by the same rules and without its injected actions. `seed` undefined: the scenario's own. */
+  /**
+   * Start a run's scenario again, with the same version of the rules but without the injected actions.
+   *
+   * If `seed` is undefined, the scenario's own seed is used.
+   */
   again({ name, scenario, speed, rules, newest_rules: newest }: RunInfo, seed: number | undefined): Promise<void> {
     const text = rules < newest ? withSetting(scenario, "RULES", String(rules)) : scenario;
     return this.attempt(name, () => ({ name, text, seed, speed }));
   }
 
-  /** Start an edited scenario with the options `how`. */
+  /** Start a scenario from its `text`. If `opened` is given, it is called instead of opening the run's page. */
   text(name: string, text: string, how: StartBody, opened?: (run: RunInfo) => void): Promise<void> {
     return this.attempt(name, () => ({ name, text, ...how }), opened);
   }

@@ -1,4 +1,4 @@
-/** A live run as a source: a socket that watches it and reconnects. */
+/** A `RunSource` for a run on the server. Updates and commands use Socket.IO, and queries use REST. */
 import type { BranchBody, Control, Frame, Lesson, Problem, RunInfo } from "../wire";
 import {
   fetchTopic,
@@ -18,11 +18,11 @@ import { askToken, token } from "./TokenDialog.svelte";
 import type { ModelUpdate } from "./runModel";
 import { type CommandSocket, transport } from "./transport";
 
-/** In milliseconds. */
+/** How long to wait for the response to a command. All durations here are in milliseconds. */
 const TIMEOUT = 10_000;
-/** A student's C++ is played from its first tick for each snapshot of the past. */
+/** Seeking can be slow, because a student's C++ is run again from its first tick for each past snapshot. */
 const SEEK_TIMEOUT = 60_000;
-/** The server answers a step when it has computed all its ticks. The socket reports a lost connection sooner. */
+/** The server responds to a step only after computing all its ticks. The socket reports a lost connection sooner. */
 const STEP_TIMEOUT = 3_600_000;
 const RETRY_DELAY = 1_000;
 const NO_ANSWER = 504;
@@ -33,6 +33,7 @@ type Send<T> = (done: (error: Error | null, value: T | Problem) => void) => void
 const hasStatus = (answer: unknown, ...statuses: number[]): boolean =>
   isProblem(answer) && statuses.includes(answer.status);
 
+/** Streams a run from the server, and subscribes again whenever the socket reconnects. */
 export class SocketSource implements RunSource {
   readonly offline = false;
   private readonly socket: CommandSocket;
@@ -55,7 +56,7 @@ export class SocketSource implements RunSource {
     this.socket.on("gone", (problem) => update({ type: "problem", problem }));
   }
 
-  /** Subscribe to the run: request a complete frame, then receive all that follow. */
+  /** Subscribe to the run. The server responds with a complete frame, and then sends each new frame. */
   async watch(): Promise<void> {
     if (this.subscribing) return;
     this.subscribing = true;
@@ -65,7 +66,7 @@ export class SocketSource implements RunSource {
       this.socket.timeout(TIMEOUT).emit("watch", { run: this.run }, done),
     );
     this.subscribing = false;
-    if (hasStatus(answer, ...busy)) return; // the next connection retries
+    if (hasStatus(answer, ...busy)) return; // The next "connect" event tries again.
     if (isProblem(answer)) {
       this.update({ type: "problem", problem: answer });
     } else {
@@ -81,7 +82,7 @@ export class SocketSource implements RunSource {
   }
 
   control(command: Control["command"], value: number | null = null): Promise<RunInfo | Problem> {
-    // Without a connection the command waits in a buffer, and must not take effect much later.
+    // While disconnected, a command waits in a buffer. The short timeout keeps it from taking effect much later.
     const timeout = command === "step" && this.socket.connected ? STEP_TIMEOUT : TIMEOUT;
     return this.send((done) => this.socket.timeout(timeout).emit("control", { run: this.run, command, value }, done));
   }
@@ -116,7 +117,7 @@ export class SocketSource implements RunSource {
     this.socket.close();
   }
 
-  /** Retry while the answer has one of the statuses `busy`. */
+  /** Send a command, and repeat it while the socket is connected and the response has a status in `busy`. */
   private async sendUntilFree<T>(busy: readonly number[], send: Send<T>): Promise<T | Problem> {
     let answer = await this.send(send);
     while (hasStatus(answer, ...busy) && this.socket.connected) {
@@ -126,6 +127,7 @@ export class SocketSource implements RunSource {
     return answer;
   }
 
+  /** Send a command. If the server requires the access token, prompt for it if necessary and send the command again. */
   private async send<T>(send: Send<T>): Promise<T | Problem> {
     const timeout = problem(NO_ANSWER, "No answer", "The server did not answer in time; try again.");
     const answer = await new Promise<T | Problem>((resolve) =>
@@ -134,11 +136,11 @@ export class SocketSource implements RunSource {
     if (!isProblem(answer) || (isNotYours(answer) && token() === null)) return answer;
     if (answer.status !== UNAUTHORIZED || (token() === this.sentToken && !(await askToken())))
       return userMessage(answer);
-    this.socket.disconnect().connect(); // reconnect with the token
+    this.socket.disconnect().connect(); // The token is only sent when connecting.
     return this.send(send);
   }
 }
 
-/** Open a run of the server. `tick`: number of the snapshot to show; null: follow the run. */
+/** Open the server's run `id` at snapshot `tick`. If `tick` is null, the cursor follows the newest snapshot. */
 export const openRun = (id: string, tick: number | null): Run =>
   new Run(id, tick, (tell) => new SocketSource(id, tell));

@@ -1,4 +1,4 @@
-/** Sources of a run: the server, or a saved run inside the page. */
+/** The interface through which a `Run` gets its data. See socketSource.ts (server) and savedSource.ts (saved run). */
 import type {
   BranchBody,
   Comparison,
@@ -14,42 +14,42 @@ import type {
 } from "../wire";
 import type { ModelUpdate } from "./runModel";
 
-/** Topics about a run, with the type of their answer. */
+/** Maps each topic that can be fetched about a run to the type of the response. */
 export interface Answers {
   readonly info: RunInfo;
-  /** At the query's `tick`, else at the end. */
+  /** The grade at the query's `tick`, or the newest grade if the query has no tick. */
   readonly grade: RunGrade;
-  /** All runs that share a branch, the first one first. */
+  /** All runs that are related by branching, starting with the original run. */
   readonly family: readonly RunInfo[];
   readonly messages: MessageWindow;
   readonly why: Explanation;
   readonly consistency: KeyHistories;
-  /** The run (b) beside itself without the actions that were injected from the query's `since` on (a). */
+  /** Compares this run (`b`) with the same run (`a`) without the actions injected from the query's tick `since` on. */
   readonly without: Comparison;
 }
 export type Topic = keyof Answers;
 
 export interface RunSource {
-  /** Saved and read-only. */
+  /** Whether this is a saved run, which has no server and is read-only. */
   readonly offline: boolean;
-  /** Whether a topic is available, or exactly this `query` of it. */
+  /** Return whether `topic` can be fetched. If `query` is given, test that particular query. */
   canAnswer(topic: Topic, query?: string): boolean;
-  /** Fetch a topic. `query`: as in the URL of the REST interface. */
+  /** Fetch a topic. `query` is a query string as in the REST API, such as `tick=40`. */
   fetch<T extends Topic>(topic: T, query?: string, signal?: AbortSignal): Promise<Answers[T]>;
-  /** Send a complete frame, then all that follow. */
+  /** Start delivering frames to the update callback, beginning with a complete frame. */
   watch(): Promise<void>;
   seek(tick: number): Promise<Frame | Problem>;
-  /** Fetch a snapshot, and the history, of the `other_run` of an explanation. */
+  /** Fetch the snapshot `tick` and the history of an alternative run that a *Why?* explanation refers to. */
   preview(otherRun: string, tick: number, signal: AbortSignal): Promise<Pick<Frame, "snapshot" | "history">>;
   /** Load the story. `onStory` receives it several times, each time with more detail. */
   story(onStory: (story: Lesson) => void, signal: AbortSignal): Promise<void>;
   control(command: Control["command"], value?: number | null): Promise<RunInfo | Problem>;
   act(line: string | readonly string[]): Promise<RunInfo | Problem>;
-  /** Undo the last injected action, if it is pending. */
+  /** Remove the last injected action, provided that it has not taken effect yet. */
   undo(): Promise<RunInfo | Problem>;
   branch(branch: BranchBody): Promise<RunInfo>;
   close(): void;
 }
 
-/** Opens the source of a run, which sends its updates to `tell`. */
+/** A function that opens the source of a run. The source calls `update` for each change. */
 export type OpenSource = (update: (message: ModelUpdate) => void) => RunSource;

@@ -1,28 +1,28 @@
-/** Partitions of the network. */
+/** Recognises a network partition among the active faults, and prepares its sides for drawing. */
 import { type FaultView, type LinkGroup, NOT_LISTED, type PeerView, type Snapshot } from "../wire";
 import { ageOf, isUp } from "./peers";
 
 /** A partition with more sides is not drawn as one. */
 const MAX_SIDES = 5;
 
-/** A partition: sides that cannot reach each other. */
+/** A network partition, which divides the peers into sides that cannot reach each other. */
 export interface Split {
   readonly fault: FaultView;
-  /** The peers of each side, in the order of their first peers. */
+  /** The peer numbers of each side. The sides are sorted by their first peer. */
   readonly sides: readonly (readonly number[])[];
 }
 
-/** Return the first fault that partitions the network, with its sides; null: there is none. */
+/** Return the first fault that partitions the `size` peers into at most `MAX_SIDES` sides, or null if there is none. */
 export function splitOf(faults: readonly FaultView[], size: number): Split | null {
   for (const fault of faults) {
-    // A flapping peer is marked where it is: the ring would tear and close every few ticks.
+    // Skip faults of single peers, such as flapping. Otherwise the ring would split and close every few ticks.
     const groups = fault.does === "cuts" && !fault.peers.length && groupsOf(fault.links, size);
     if (groups && groups.length <= MAX_SIDES) return { fault, sides: groups.toSorted((a, b) => a[0]! - b[0]!) };
   }
   return null;
 }
 
-/** Return the groups of peers if the cut links are exactly those between groups, else null. */
+/** Return the groups into which the cut `links` divide all `size` peers, or null if they form no clean partition. */
 export function groupsOf(links: readonly LinkGroup[], size: number): readonly (readonly number[])[] | null {
   const groups = links.map(({ sources, targets }) => (sources.length ? sources : without(targets, size)));
   const whole = links.every(({ targets }, i) => (targets.length || size - 1) === size - groups[i]!.length);
@@ -33,13 +33,13 @@ export function groupsOf(links: readonly LinkGroup[], size: number): readonly (r
 const without = (some: readonly number[], size: number): number[] =>
   Array.from({ length: size }, (_, i) => i + 1).filter((peer) => !some.includes(peer));
 
-/** One side of a split. `listed`: the peers of other sides that a running peer here still has in its list. */
+/** One side of a partition. `listed` holds the peers of other sides that a running peer of this side still lists. */
 export interface Side {
   readonly peers: ReadonlySet<number>;
   readonly listed: ReadonlySet<number>;
 }
 
-/** `readsLists`: false for a large group, whose lists would take too long to read in every frame. */
+/** Return the sides of a partition. If `readsLists` is false, `listed` stays empty, which is faster. */
 export function sidesOf({ sides }: Split, shown: Snapshot, readsLists: boolean): Side[] {
   return sides.map((side) => {
     const peers = new Set(side);
@@ -50,9 +50,9 @@ export function sidesOf({ sides }: Split, shown: Snapshot, readsLists: boolean):
   });
 }
 
-/** Return the peers with each side together on the circle, and the positions of the gaps between the sides. */
+/** Reposition the peers so that each side is together on the ring. `tears` holds the positions of the gaps (0 to 1). */
 export function regroup(peers: readonly PeerView[], { sides }: Split): { peers: PeerView[]; tears: number[] } {
-  // 0 stands for a gap. The first side comes last, which is on the left.
+  // The sides are reversed so that the first side is drawn on the left.
   const slots = sides.toReversed().flatMap((side) => [0, ...side]);
   const positions = new Map(slots.map((peer, i) => [peer, i / slots.length]));
   return {

@@ -1,33 +1,40 @@
-/** The points of a served node in the course's scenarios. For C++ they change until they are confirmed. */
+/**
+ * Fetches the current grade (`Standing`) of a served node in the course's scenarios. C++ points can change until
+ * official runs confirm them.
+ */
 import type { Standing } from "../wire";
 import { type ApiError, readStanding } from "./api";
 
-/** The status with which the server says that no scenario of the course is for this node. */
+/** The HTTP status that means that none of the course's scenarios applies to the node. */
 const NO_ASSIGNMENT = 404;
 const POLL_MILLISECONDS = 400;
 
 const nameIn = (reference: string) => reference.split("@")[0];
 
+/** Return the points earned ("points") or available ("max"), summed over all scenarios. */
 export const sumOf = ({ scenarios }: Standing, part: "points" | "max"): number =>
   scenarios.reduce((sum, scenario) => sum + scenario[part], 0);
 
 class Standings {
-  /** Why the node that is followed could not be graded; null: no error. */
+  /** The error message if the node could not be graded, or null. */
   failure: string | null = $state(null);
-  /** The last answer, which stays on the page while a save is graded, and while another run opens. */
+  /** The last grade received. It stays on the page while a newly saved version is graded or another run opens. */
   private known: { readonly node: string; readonly standing: Standing } | null = $state.raw(null);
 
-  /** Return the standing of exactly this version; null: it is not known yet. */
+  /** Return the grade of exactly this version of a node (`name@version`), or null if it has not arrived. */
   of(node: string): Standing | null {
     return this.known?.node === node ? this.known.standing : null;
   }
 
-  /** Return the standing of this version, or else that of an earlier one. */
+  /** Return the last grade received if it belongs to any version of this node, and null otherwise. */
   latestOf(node: string): Standing | null {
     return this.known && nameIn(this.known.node) === nameIn(node) ? this.known.standing : null;
   }
 
-  /** Ask for a standing until it is no longer pending. Return a function that stops asking. */
+  /**
+   * Fetch a node's grade, and keep polling while its confirmation is pending. Returns a function that stops the
+   * polling.
+   */
   follow(node: string): () => void {
     let isFollowed = true;
     let timer: ReturnType<typeof setTimeout> | undefined;

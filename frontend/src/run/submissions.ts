@@ -1,4 +1,4 @@
-/** Submissions of graded logs, with their scenarios and points. */
+/** Groups graded logs into students' submissions, and adds up their points. */
 import type { Check, LogOf, LogSetGrade, RunGrade, Section } from "../wire";
 
 export type Assignment = "mp1" | "mp2";
@@ -40,15 +40,15 @@ const SHORT: Record<string, string> = {
   drop: "msgdropsinglefailure",
 };
 
-/** The scenario of a check: the first part of its id, after the rubric. */
+/** Return the name of the scenario that a check belongs to. It is the first part of the id, after any `strict.`. */
 export function scenarioOf(check: Pick<Check, "id">): string {
   const word = check.id.replace(/^strict\./, "").split(".")[0]!;
   return SHORT[word] ?? word;
 }
 
-/** The logs of one student: at most one set per assignment. */
+/** The graded logs of one student, with at most one set of logs per assignment. */
 export interface Submission {
-  /** From 1, in the order of upload. */
+  /** The submission's number in upload order, starting at 1. */
   readonly number: number;
   readonly path: string;
   readonly name: string;
@@ -56,6 +56,7 @@ export interface Submission {
   readonly error: string | null;
 }
 
+/** Group sets of logs into submissions by their path. */
 export function submissionsOf(sets: readonly LogSetGrade[]): Submission[] {
   const groups = new Map<string, LogSetGrade[]>();
   for (const set of sets) {
@@ -75,7 +76,7 @@ export function submissionsOf(sets: readonly LogSetGrade[]): Submission[] {
   }));
 }
 
-/** Return the paths without their common folders. */
+/** Return the paths without the leading folders that they all share. */
 export function shortNames(paths: readonly string[]): string[] {
   const split = paths.map((path) => path.split("/"));
   const least = Math.min(...split.map((parts) => parts.length - 1));
@@ -92,24 +93,25 @@ export interface Points {
   readonly max: number;
 }
 
-/** Points of all assignments together; null: nothing was graded. */
+/** Return a submission's points, summed over both assignments, or null if nothing was graded. */
 export function pointsOf(submission: Submission, rubric: Rubric): Points | null {
   const sections = ASSIGNMENT_IDS.flatMap((kind) => sectionOf(submission, kind, rubric) ?? []);
   if (!sections.length) return null;
   return {
-    // Corrections have two decimals, and their sum must not get more.
+    // Corrected points have two decimals. Summing hundredths avoids floating-point noise.
     total: sections.reduce((sum, section) => sum + Math.round(100 * section.total), 0) / 100,
     max: sections.reduce((sum, section) => sum + section.max, 0),
   };
 }
 
+/** Return the checks that a submission has failed, in both assignments. */
 export function lostChecks(submission: Submission, rubric: Rubric): Check[] {
   return ASSIGNMENT_IDS.flatMap((kind) => sectionOf(submission, kind, rubric)?.checks ?? []).filter(isLost);
 }
 
 export const isLost = (check: Check): boolean => check.passed === false;
 
-/** The assignments for which there are submissions. */
+/** Return the assignments for which at least one submission has logs. */
 export const assignmentsIn = (submissions: readonly Submission[]): Assignment[] =>
   ASSIGNMENT_IDS.filter((kind) => submissions.some((one) => one.sets.some((set) => set.kind === kind)));
 
@@ -123,7 +125,7 @@ export interface LogChecks {
   readonly max: number;
 }
 
-/** Checks of a log set grouped by log, in the order of the course's graders. */
+/** Group the checks and points of a set of logs by scenario, in the order that the course's graders use. */
 export function byLog(set: LogSetGrade, rubric: Rubric): LogChecks[] {
   const checks = set[rubric]?.checks ?? [];
   const ofCourse = ["own", "hidden"].map((name) => ({ name, kind: set.kind }));
@@ -138,7 +140,7 @@ export function byLog(set: LogSetGrade, rubric: Rubric): LogChecks[] {
 
 const round = (points: number): number => Number(points.toFixed(4));
 
-/** Official grade of the log behind the replay `run`; null if it is not in `sets`. */
+/** Return the official grade of the log that the replay with id `run` shows, or null if that log is not in `sets`. */
 export function gradeOfReplay(sets: readonly LogSetGrade[], run: string, tick: number): RunGrade | null {
   for (const set of sets) {
     const log = set.logs.find((one) => one.replay === run);
@@ -152,7 +154,7 @@ export function gradeOfReplay(sets: readonly LogSetGrade[], run: string, tick: n
   return null;
 }
 
-/** Number of the submission behind the replay `run`; null if there is only one. */
+/** Return the number of the submission that the replay with id `run` belongs to, or null unless there are several. */
 export function submissionOfReplay(sets: readonly LogSetGrade[], run: string): number | null {
   const all = submissionsOf(sets);
   const own = all.find((one) => one.sets.some((set) => set.logs.some((log) => log.replay === run)));

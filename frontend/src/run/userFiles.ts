@@ -1,20 +1,20 @@
-/** Files that the user drops or chooses. The server decodes them and tells their kind, as for the shell. */
+/** Reads files that the user drops or chooses. The server decodes them and detects their kind. */
 import { showToast } from "../ui/toasts.svelte";
 import type { RecognizedFile } from "../wire";
 import { ApiError, inputsOf, problem, recognizeFile } from "./api";
 import { noteSentence } from "./phrasing";
 
-/** Opens files as what they are: scenarios, lessons, logs, programs. The application provides it, since it knows all pages. */
+/** Opens each file on the right page for its kind, such as a scenario or a log. FileDrop.svelte sets `open`. */
 export const fileOpener: { open: (files: readonly File[]) => void } = { open: () => {} };
 
-/** Bytes at the beginning of a file that tell its kind. */
+/** The number of bytes at the start of a file that are used to detect its kind. */
 const HEAD = 1 << 16;
 const heads = new WeakMap<File, RecognizedFile>();
 
-/** The file has changed or disappeared since the user chose it. */
+/** Return the error for a file that has changed or disappeared since the user chose it. */
 const unreadable = () => new ApiError(problem(0, "Not read", "The file could not be read; choose it again."));
 
-/** Return what the beginning of a file says; raises `ApiError`. */
+/** Let the server detect a file's kind from its first 64 KiB. The result is cached. Throws `ApiError` on failure. */
 export async function recognize(file: File): Promise<RecognizedFile> {
   if (!heads.has(file)) {
     const head = await file
@@ -26,7 +26,11 @@ export async function recognize(file: File): Promise<RecognizedFile> {
   return heads.get(file)!;
 }
 
-/** Return a file with its text, and show what was assumed; raises `ApiError` unless it may be of one of the `kinds`. */
+/**
+ * Decode a file on the server, and show the server's notes about it as toasts.
+ *
+ * Throws `ApiError` if the file is unreadable, or is recognised as a kind that is not in `kinds`.
+ */
 export async function readFile(file: File, ...kinds: RecognizedFile["kind"][]): Promise<RecognizedFile> {
   let read = await recognize(file);
   if (![...kinds, "unknown"].includes(read.kind))
@@ -37,9 +41,10 @@ export async function readFile(file: File, ...kinds: RecognizedFile["kind"][]): 
   return read;
 }
 
-/** A whole recording is too large to send. Unlike `text()`, a FileReader honours a byte order mark. */
+/** Return a copy of a recording with only the lines that define the run. The whole file is too large to send. */
 const onlyInputs = (file: File): Promise<File> =>
   new Promise((resolve, reject) => {
+    // Unlike `File.text()`, a FileReader honours a byte order mark.
     const reader = new FileReader();
     reader.onload = () => resolve(new File([inputsOf((reader.result as string).replace(/^[^{]*/, ""))], file.name));
     reader.onerror = () => reject(unreadable());

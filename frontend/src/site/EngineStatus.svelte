@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Says that the engine loads, hangs or has failed. */
+  /** Shows a progress bar while the in-browser engine is loading, and a banner if it hangs or has failed. */
   import { engine } from "./engine.svelte";
   import { journal } from "./journal";
 
@@ -31,7 +31,7 @@
   .banner {
     background: var(--failed-soft);
   }
-  /* Over the page, which must not jump when the engine is ready. */
+  /* This floats above the page, so that the layout does not shift when it disappears. */
   .loading {
     position: fixed;
     top: 0;

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Opens a shared run. If it carries code, the visitor sees that first, and decides. */
+  /** Opens a shared run on the static site. If the link contains code, the user must first read and accept it. */
   import { link } from "../routing/router.svelte";
   import { START } from "../routing/routes";
   import { codeOf, decodeRun, type SharedCode } from "../routing/shareLink";

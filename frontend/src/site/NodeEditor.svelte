@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Editor of a draft. To the pages beside it, a save is what saving a served file is on a server. */
+  /** The editor for a user's node on the static site. Saving works like saving a served file on a server. */
   import { onMount, untrack } from "svelte";
   import type { CodeEditor } from "../editor/codeEditor";
   import { failureSearch } from "../hunt/failureSearch.svelte";
@@ -23,18 +23,18 @@
   }: {
     name: string;
     onhide: () => void;
-    /** The page beside it is about to show what the user has asked for. */
+    /** Called just before the page beside the editor shows a run or a grade that the user requested. */
     onplay: () => void;
   } = $props();
 
   let box: HTMLElement;
   let editor = $state.raw<CodeEditor | null>(null);
-  /** Why the last save has failed. */
+  /** The error of the last save, or null if it succeeded. */
   let refusal: { text: string; line: number | null } | null = $state.raw(null);
   let saves = $state(0);
-  /** The node's own scenario, around which a search begins. */
+  /** The node's default scenario, from which a failure search starts. */
   let searched: ScenarioInfo | undefined = $state.raw();
-  /** The last text that was saved, and the version of the node that it is. */
+  /** The last text that was saved successfully, and the reference of that version of the node. */
   let saved: { source: string; node: string | null } | undefined = $state.raw();
   const source = $derived(drafts.get(name) ?? "");
   const served = $derived(servedFiles.ofNode(name)?.node);
@@ -44,7 +44,7 @@
     return mark && { text: mark.text, line: mark.file === `${name}.py` ? mark.line : null };
   });
   const { text: error, line } = $derived(refusal ?? raised ?? { text: null, line: null });
-  /** What the last search has reached, if it was in exactly this text. */
+  /** The code coverage of the last failure search, or null unless that search ran exactly the current text. */
   const reached = $derived.by(() => {
     const hunt = failureSearch.latest;
     return hunt?.code.lines && saved?.source === source && saved.node === hunt.node ? hunt.code : null;
@@ -70,7 +70,7 @@
   const isAwaited = $derived(nodeOnPage.exercise !== null && servedFiles.all !== null && !servedFiles.ofNode(name));
   $effect(() => void (isAwaited && untrack(() => save())));
 
-  /** Save, and if the file loads, go on with `next`. Return whether all went well. */
+  /** Save the draft, and call `next` if the code loads without an error. Resolves to whether both steps succeeded. */
   async function save(next: (file: ServedFile) => unknown = () => {}): Promise<boolean> {
     if (engine.isSilent || engine.state === "failed") void engine.start();
     saves++;
@@ -93,7 +93,7 @@
     const [before, route, played] = [served, router.route, run?.node?.reference];
     void save(async (file) => {
       onplay();
-      // An exercise and an open run follow a changed file by themselves.
+      // An exercise or an open run picks up the changed file by itself, so no new run is needed.
       if (nodeOnPage.exercise || route !== router.route || (played && before && before !== file.node)) return;
       router.go(runRoute((await startRun({ scenario: file.name })).id));
     });
@@ -186,7 +186,7 @@
   .foot span {
     flex: 1;
   }
-  /* Its tab has the name. */
+  /* On small screens, the editor's tab already shows the file name. */
   @media (max-width: 480px) {
     h2 {
       display: none;

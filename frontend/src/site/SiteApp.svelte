@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The static site: the server's pages, with the engine's state above and the editor of a node beside them. */
+  /** The root of the static site: the usual pages, with the engine's status above and the node editor beside them. */
   import { MediaQuery } from "svelte/reactivity";
   import App from "../app/App.svelte";
   import { router } from "../routing/router.svelte";
@@ -20,13 +20,15 @@
 
   const { route } = $derived(router);
   const { run, exercise } = $derived(nodeOnPage);
-  /** The node of the page. It stays while the next run loads, so the editor keeps its caret and its history. */
+  /**
+   * The name of the current page's node. It is kept while a run loads, so the editor keeps its caret and undo history.
+   */
   let node: string | null = $state(null);
   let hidden: string | null = $state(null);
   let above = $state(0);
   const draft = $derived(node !== null && drafts.has(node) && (run?.focus.story ?? null) === null ? node : null);
   const hasEditor = $derived(draft !== null && draft !== hidden);
-  /** Editor and page do not fit side by side, so each has a tab. */
+  /** On a narrow screen, the editor and the page do not fit side by side, so each gets a tab. */
   const narrow = new MediaQuery("max-width: 1180px");
   const hasTabs = $derived(hasEditor && narrow.current);
   let tab: "code" | "page" = $state("page");
@@ -44,12 +46,12 @@
     const name = exercise;
     if (name) void startData.then(({ skeletons }) => drafts.has(name) || writeDraft(name, skeletons[name] ?? ""));
   });
-  // Only now, when the browser has the large files, so that it does not load them twice.
+  // Register the service worker only after the engine's large files have loaded, so that they are not fetched twice.
   $effect(() => {
     if (engine.state === "starting") navigator.serviceWorker?.register(`${ROOT}/service-worker.js`).catch(console.warn);
   });
 
-  /** Follow a link to a file of the engine. It is never opened here, where it would have the rights of the site. */
+  /** Turn a click on an `/api/` link into a download. Opening the engine's file would give it the site's privileges. */
   async function followFile(event: MouseEvent) {
     const anchor = (event.target as Element).closest<HTMLAnchorElement>("a[href]");
     const address = anchor?.getAttribute("href") ?? "";

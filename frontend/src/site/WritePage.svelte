@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The visitor's nodes, and what a new one can begin with. */
+  /** Lists the user's nodes on the static site, and offers skeletons and examples from which to start a new node. */
   import { link } from "../routing/router.svelte";
   import { LESSONS } from "../routing/routes";
   import Header from "../ui/Header.svelte";

@@ -1,4 +1,4 @@
-/** Requests and commands to the engine, and their answers. */
+/** Sends REST requests and socket commands to the in-browser engine, and collects the responses. */
 import { ApiError, isProblem, problem } from "../run/api";
 import type { Problem } from "../wire";
 import { engine } from "./engine.svelte";
@@ -9,7 +9,7 @@ export const newId = (): string => String(++ids);
 export const parseBody = (body: Bytes): unknown => JSON.parse(new TextDecoder().decode(body));
 const noEngine = (reason: string): Problem => problem(503, "No engine", reason);
 
-/** Return the answer to a request of REST, as `fetch` would. */
+/** Send a REST request to the in-browser engine, and return its response as `fetch` would. */
 export async function request(path: string, { method = "GET", headers, body, signal }: RequestInit): Promise<Response> {
   const encoded = new Response(body, { headers });
   const media = encoded.headers.get("Content-Type") ?? "";
@@ -39,7 +39,7 @@ export async function request(path: string, { method = "GET", headers, body, sig
   });
 }
 
-/** Return the answer to an event of the socket `client`, or a problem. */
+/** Send the socket event `name` to the engine for the socket with id `client`. Resolves to the reply or a `Problem`. */
 export function command(client: string, name: string, payload: object): Promise<unknown> {
   const id = newId();
   return new Promise((resolve) => {
@@ -52,7 +52,7 @@ export function command(client: string, name: string, payload: object): Promise<
   });
 }
 
-/** Call one of `ringscope.site.browser.commands`; raises `ApiError`. */
+/** Call one of the static site's own commands in `ringscope.site.browser.commands`. Throws `ApiError` on failure. */
 export async function siteCommand<T>(name: "save_node" | "read_node" | "open_demo", payload: object): Promise<T> {
   const answer = await command("", name, payload);
   if (isProblem(answer)) throw new ApiError(answer);

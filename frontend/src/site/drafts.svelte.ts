@@ -1,4 +1,4 @@
-/** The visitor's nodes as they are typed. Only the page writes them; the engine gets a copy at each save. */
+/** Keeps the user's nodes (drafts) in local storage while they are edited. The engine only gets a copy on each save. */
 import { SvelteMap } from "svelte/reactivity";
 import { router } from "../routing/router.svelte";
 import { ROOT } from "../routing/routes";
@@ -12,7 +12,7 @@ import { startData } from "./siteFiles";
 const PREFIX = `node ${ROOT}/`;
 export const AUTHOR_KEY = "author";
 
-/** Sources by name. */
+/** The source code of each draft, by node name. */
 export const drafts = new SvelteMap<string, string>();
 
 function read(key: string | null) {
@@ -22,7 +22,7 @@ function read(key: string | null) {
   else drafts.set(name, source);
 }
 Object.keys(localStorage).sort().forEach(read);
-addEventListener("storage", ({ key }) => read(key)); // typed in another tab
+addEventListener("storage", ({ key }) => read(key)); // Pick up edits from other tabs.
 
 let hasWarned = false;
 
@@ -51,17 +51,18 @@ export function deleteDraft(name: string): void {
   });
 }
 
-/** Open a new draft; no other one is written over. */
+/** Create a draft and open it in the editor. Its name is based on `wanted`, and never replaces an existing draft. */
 export function beginDraft(wanted: string, source: string): void {
-  // The name of a node is a word of a scenario, which has only these characters.
+  // A node's name must be usable as a word in a scenario, so other characters are replaced.
   const word = wanted.replace(/[^a-z0-9_]+/gi, "-").replace(/^[-_]+|-+$/g, "");
   const node = freeName(word.slice(0, 36) || "unnamed", new Set(drafts.keys()));
   writeDraft(node, source);
   router.go({ name: "write", node });
 }
 
+/** Open a user's Python file as a new draft, or show a toast if it cannot be read. */
 export async function editFile(file: File): Promise<void> {
-  // Only to be decoded: a .py is refused by its name.
+  // We only need the decoded text. The file is renamed because a name that ends in `.py` would be rejected.
   const read = await recognizeFile(new File([file], "node")).catch(({ message }: Error) => ({
     text: "",
     error: message,
@@ -73,7 +74,7 @@ export async function editFile(file: File): Promise<void> {
 export const saveNode = (name: string, source: string): Promise<ServedFile> =>
   siteCommand("save_node", { name, source });
 
-/** Return the version of the node that `conf` names, unless every Ringscope has it. */
+/** Return the code of the node that the scenario text `conf` names, for a share link. Shipped examples give null. */
 export async function codeFor(conf: string): Promise<SharedCode | null> {
   const code = await siteCommand<SharedCode | null>("read_node", { conf });
   if (!code || code.source === (await startData).examples[code.node]) return null;

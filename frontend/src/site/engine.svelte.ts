@@ -1,4 +1,8 @@
-/** The engine as the page sees it: loads it into its sandbox, watches it, and delivers its messages. */
+/**
+ * Starts and monitors the *engine* of the static site, and passes messages to and from it.
+ *
+ * The engine is the server's Python code. It runs on Pyodide in a web worker (worker.ts) inside a sandboxed frame.
+ */
 import { showToast } from "../ui/toasts.svelte";
 import { journal } from "./journal";
 import { type EngineCall, type EngineMessage, type EngineStart, PULSE } from "./messages";
@@ -6,7 +10,7 @@ import { SANDBOX_PAGE } from "./sandboxPage";
 import { fetchFile, MANIFEST } from "./siteFiles";
 import workerUrl from "./worker?worker&url";
 
-/** Seconds of silence after which the engine may hang. */
+/** After this many seconds without a message, the engine is reported as possibly stuck. */
 const MAX_SILENCE = 5;
 const STOPPED = "The engine was stopped.";
 const UNSUPPORTED =
@@ -14,20 +18,20 @@ const UNSUPPORTED =
 
 class Engine {
   state: "loading" | "starting" | "ready" | "failed" = $state("loading");
-  /** Why it has failed. */
+  /** The error message, if `state` is "failed". */
   error = $state("");
-  /** It has failed while it was opening stored runs. */
+  /** Whether the engine has stored runs to load and is not ready yet. After a failure, those runs may be the cause. */
   suspectsJournal = $state(false);
-  /** Bytes. */
+  /** The number of bytes downloaded so far, out of `size`. */
   loaded = $state(0);
   readonly size = Object.values(MANIFEST.engine).reduce((sum, { size }) => sum + size, 0);
-  /** Seconds without a message. They are counted, since a clock would include the sleep of a laptop. */
+  /** The seconds since the last message. A timer counts them, as a clock would include time that a laptop slept. */
   silence = $state(0);
   readonly isSilent = $derived(this.state === "ready" && this.silence >= MAX_SILENCE);
-  /** The server's code waits by switching stacks. */
+  /** Whether the browser has WebAssembly stack switching (JSPI), which the server's code needs in order to wait. */
   readonly isSupported = "Suspending" in (globalThis.WebAssembly ?? {});
 
-  /** By id, who gets the messages to it, `ready` and `failed`. */
+  /** The handler for each request or socket id. All handlers also receive the `ready` and `failed` messages. */
   readonly receivers = new Map<string, (message: EngineMessage) => void>();
   private frame: HTMLIFrameElement | null = null;
   private port: MessagePort | null = null;
@@ -42,7 +46,7 @@ class Engine {
     );
   }
 
-  /** Start the engine, in place of one that runs. */
+  /** Download and start the engine. If one is already running, it is stopped first. */
   async start(): Promise<void> {
     if (!this.isSupported) return this.fail(UNSUPPORTED);
     if (this.frame) this.fail(STOPPED);
@@ -62,7 +66,7 @@ class Engine {
     }
   }
 
-  /** Send a message as soon as the engine is ready. */
+  /** Send a call to the engine, or queue it until the engine is ready. After a failure, the receivers get `failed`. */
   send(...call: EngineCall): void {
     if (this.state === "ready") this.port!.postMessage(call);
     else if (this.state === "failed") queueMicrotask(() => this.state === "failed" && this.fail(this.error));
@@ -96,7 +100,7 @@ class Engine {
     }
   }
 
-  /** Use the journal, but not after an error: it would have a gap. */
+  /** Run an operation on the journal, or return null once any has failed. Later writes would leave a gap in it. */
   private async keep<T>(use: () => Promise<T>): Promise<T | null> {
     try {
       return this.isKept ? await use() : null;

@@ -1,4 +1,4 @@
-/** The page's transport on the static site. */
+/** The static site's replacement for `transport`. It sends requests and socket events to the in-browser engine. */
 import { isProblem } from "../run/api";
 import type { CommandSocket, transport } from "../run/transport";
 import { command, newId, parseBody, request } from "./calls";
@@ -10,7 +10,7 @@ const NOT_HERE =
 const explained = (answer: unknown): unknown =>
   isProblem(answer) && answer.type.endsWith(":unknown-run") ? { ...answer, detail: NOT_HERE } : answer;
 
-/** What the page uses of a socket of Socket.IO. It connects again whenever an engine has started. */
+/** Imitates the parts of a Socket.IO socket that the page uses. It fires "connect" again whenever the engine starts. */
 class EngineSocket {
   connected = true;
   private readonly id = newId();
@@ -37,7 +37,7 @@ class EngineSocket {
     if (this.connected) done(explained(await command(this.id, event, payload)));
   }
 
-  /** No answer is lost here, and the page says when the engine hangs. */
+  /** Imitate Socket.IO's `timeout` without ever timing out. `EngineStatus` reports an engine that hangs. */
   timeout() {
     return {
       emit: (event: string, payload: object, done: (error: null, answer: unknown) => void) =>

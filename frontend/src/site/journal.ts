@@ -1,21 +1,21 @@
-/** Keeps the engine's database between visits: a copy of it, then each later transaction. */
+/** Stores the in-browser engine's database between visits, as a full copy followed by each later transaction. */
 import { openDB } from "idb";
 import { ROOT } from "../routing/routes";
 import { ACCEPTED_LINK } from "./linkSession";
 import type { Bytes } from "./messages";
 
 export interface Journal {
-  /** The copy, then the transactions; empty at the first visit. */
+  /** Return the copy of the database followed by the transactions. The list is empty on the first visit. */
   read(): Promise<Bytes[]>;
   append(transaction: Bytes): Promise<unknown>;
-  /** Replace what was read by a `copy` that contains it. */
+  /** Replace the entries that `read` returned with one `copy` of the database that includes them all. */
   compact(copy: Bytes): Promise<unknown>;
   clear(): Promise<unknown>;
 }
 
 const STORE = "journal";
 
-/** Shared by all tabs. */
+/** Return a journal in IndexedDB, which is permanent and shared by all tabs. */
 function lastingJournal(): Journal {
   const open = async () =>
     openDB(`ringscope ${ROOT}`, 1, { upgrade: (made) => void made.createObjectStore(STORE, { autoIncrement: true }) });
@@ -30,7 +30,7 @@ function lastingJournal(): Journal {
     append: async (transaction) => (await database).add(STORE, transaction),
     async compact(copy) {
       const { store, done } = (await database).transaction(STORE, "readwrite");
-      // Else another tab has written a later copy meanwhile.
+      // If the last entry that we read is gone, another tab has written a newer copy, which we must keep.
       if (!(await store.count()) || (await store.count(lastRead))) {
         await store.delete(IDBKeyRange.upperBound(lastRead));
         await store.put(copy, lastRead);
@@ -41,7 +41,7 @@ function lastingJournal(): Journal {
   };
 }
 
-/** Ends with the tab, and takes no room from the visitor's own. */
+/** Return a journal in session storage. It ends with the tab, and is separate from the user's permanent journal. */
 function tabJournal(): Journal {
   const encode = (bytes: Bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
   const decode = (text: string) => Uint8Array.from(atob(text), (letter) => letter.charCodeAt(0));

@@ -1,10 +1,14 @@
-/** Calls of translated kernels by `ringscope.site.browser.kernel`: values as JSON, arrays by their address. */
+/**
+ * Lets Python (`ringscope.site.browser.kernel`) call kernels, the engine's inner loops, in their JavaScript form.
+ *
+ * Arguments are passed as JSON. An array is passed by its address in Python's memory, so it is not copied.
+ */
 import * as runtime from "./kernelRuntime";
 import { NdArray } from "./kernelRuntime";
 
 export type KernelModule = (rt: typeof runtime) => Record<string, (...values: unknown[]) => unknown>;
 
-/** By numpy's character for a type, where a long has 32 bits. */
+/** The element types by numpy's type character. In WebAssembly, a long ("l") has 32 bits. */
 const DTYPES = {
   "?": runtime.bool_,
   b: runtime.int8,
@@ -15,7 +19,11 @@ const DTYPES = {
   Q: runtime.uint64,
 };
 
-/** View the `PyArrayObject` at `address`, whose layout is part of numpy's ABI. A proxy would take longer than most kernels. */
+/**
+ * Return a view of the numpy array at `address`, whose `PyArrayObject` layout is part of numpy's ABI.
+ *
+ * We read the memory directly, because creating a Pyodide proxy would take longer than running most kernels.
+ */
 function arrayAt(heap: Int32Array<ArrayBuffer>, address: number): NdArray {
   const word = (pointer: number, index: number) => heap[(pointer >>> 2) + index]!;
   const [data, axes, lengths, steps, type] = [
@@ -36,10 +44,14 @@ function arrayAt(heap: Int32Array<ArrayBuffer>, address: number): NdArray {
   return new NdArray(dtype, new dtype.Memory(heap.buffer), (data >>> 0) / bytes, shape, strides);
 }
 
-/** `heap`: returns Python's memory, which is replaced whenever it grows. */
+/**
+ * Return the functions through which Python finds a kernel in `module`, and collects the arrays that it returns.
+ *
+ * `heap` must return Python's current memory, which is replaced whenever it grows.
+ */
 export function kernelCalls(module: KernelModule, heap: () => Int32Array<ArrayBuffer>) {
   const kernels = module({ ...runtime });
-  /** New arrays of the last call, for which Python makes room one after the other. */
+  /** The arrays that the last call returned. Python allocates each in turn, and `takeResult` fills it. */
   let results: NdArray[] = [];
 
   function call(name: string, json: string): string {
@@ -50,7 +62,7 @@ export function kernelCalls(module: KernelModule, heap: () => Int32Array<ArrayBu
     return JSON.stringify(kernels[name]!(...values) ?? null, (_, value: unknown) => {
       if (!(value instanceof NdArray)) return value;
       if (values.includes(value)) return { argument: values.indexOf(value) };
-      results.push(value.copy()); // it may be a view of the memory
+      results.push(value.copy()); // Copy it, as it may be a view of Python's memory.
       return { shape: value.shape, dtype: value.dtype.code };
     });
   }

@@ -1,7 +1,8 @@
 /**
- * Integers and arrays for the kernels that `ringscope.site.javascript` has translated.
+ * Python's integers and a subset of numpy, for the kernels that `ringscope.site.javascript` translates to JavaScript.
  *
- * An integer is a number while that is exact, else a BigInt. What would be rounded, or is not implemented, throws.
+ * An integer is a `number` as long as that is exact, and a `bigint` otherwise. An operation throws if it would lose
+ * precision or is not implemented.
  */
 type Integer = number | bigint;
 type Cells = Uint8Array | Int8Array | Int16Array | Int32Array;
@@ -14,6 +15,7 @@ const narrow = (value: bigint): Integer => (Number.isSafeInteger(Number(value)) 
 const high = (value: number): number => Math.floor(value / WORD);
 const isPlain = (value: unknown): value is number => typeof value === "number" || typeof value === "boolean";
 
+/** Throw an error which says that translated kernels do not support the named feature. */
 export function missing(what: string): never {
   throw new TypeError(`translated kernels have no ${what}`);
 }
@@ -47,7 +49,7 @@ function slowly(a: Bits, b: Bits, combine: (a: bigint, b: bigint) => bigint): Bi
 
 // --- arrays ---
 
-/** `code`: numpy's. An element of 64 bits takes two cells: BigInt64Array is many times slower. */
+/** Describe the element type with numpy's type `code`. A 64-bit element takes two cells, as BigInt64Array is slow. */
 function dtype(
   code: string,
   Memory: { new (buffer: ArrayBuffer): Cells; new (length: number): Cells; BYTES_PER_ELEMENT: number },
@@ -79,7 +81,7 @@ function inside(index: number, length: number): number {
 const clamp = (bound: number, length: number): number =>
   bound < 0 ? Math.max(0, bound + length) : Math.min(bound, length);
 
-/** A view of `cells`, as in numpy. Offset and strides count cells. */
+/** An n-dimensional view of a typed array, like numpy's `ndarray`. `offset` and `strides` count cells, not bytes. */
 export class NdArray {
   readonly length: number;
   private readonly stride: number;
@@ -117,7 +119,7 @@ export class NdArray {
     else this.select(indexes).assign(value);
   }
 
-  /** Copy `value`, which must not overlap this array. */
+  /** Fill this array with a scalar, or copy an array of the same shape into it. The two arrays must not overlap. */
   assign(value: CellValue): this {
     const isOne = typeof value !== "object";
     if (
@@ -145,7 +147,7 @@ export class NdArray {
     return missing("arithmetic on whole arrays");
   }
 
-  /** Return the cell of a single element; -1 if `indexes` select more. */
+  /** Return the position in `cells` of the element that `indexes` select, or -1 if they select a subarray. */
   private placeOf(indexes: readonly Index[]): number {
     let place = this.offset;
     for (let axis = 0; axis < this.shape.length; axis++) {
@@ -180,7 +182,7 @@ export class NdArray {
     return new View(this.dtype, this.cells, offset, shape, strides);
   }
 
-  /** Return a copy of the elements at `places` of the last axis. */
+  /** Return a copy of the elements at the given indexes of the last axis, like `numpy.take` with `axis=-1`. */
   private take(places: NdArray, taken = zeros([...this.shape.slice(0, -1), places.length], this.dtype)): NdArray {
     if (places.dtype === bool_) missing("masks");
     for (let i = 0; i < taken.length; i++) {
@@ -212,7 +214,7 @@ export class NdArray {
   }
 }
 
-/** Most time goes into loops over these. With a class of their own, the browser inlines each access. */
+/** A contiguous row of int16. Kernels spend most time on these, and a separate class lets the browser inline access. */
 class MemberRow extends NdArray {
   override at(index: Index): Integer | NdArray {
     return typeof index === "number" && index >>> 0 < this.length ? this.cells[this.offset + index]! : super.at(index);

@@ -1,4 +1,4 @@
-/** Entry of the static site. The pages are imported later: a bundler may run shared modules before these two. */
+/** The static site's entry point. The pages are imported dynamically, so that the two storage modules run first. */
 import "../ui/storage";
 import "./linkSession";
 import "../ui/tokens.css";

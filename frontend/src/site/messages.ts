@@ -1,14 +1,14 @@
-/** What page and engine say to each other. A link's code may control the engine, so the page takes all of it as data. */
+/** The messages between the page and the engine. A link's code may control the engine, so they are untrusted data. */
 export type Bytes = Uint8Array<ArrayBuffer>;
 
-/** The engine has no network and no storage, so the first message brings all that it needs. */
+/** The first message to the engine. It carries all files and stored data, as the engine has no network or storage. */
 export interface EngineStart {
   readonly files: Readonly<Record<string, ArrayBuffer>>;
   readonly copy: Bytes;
   readonly journal: readonly Bytes[];
 }
 
-/** A method of `BrowserEngine`, and its arguments. */
+/** A call to the Python class `BrowserEngine`, as the method's name followed by its arguments. */
 export type EngineCall =
   | ["request", client: string, method: string, path: string, media: string, body: Bytes]
   | ["command", client: string, call: string, name: string, payload: string]
@@ -16,9 +16,12 @@ export type EngineCall =
 
 export interface EngineMessage {
   /**
-   * To the page: `ready` with a copy of the database, `changed` with a transaction, `alive`, or `failed` with a text.
-   * To a request: `status`, any number of `piece`, and `end`, with a text if it broke off. To a command: `end` with
-   * its answer. To a socket: `event` with name and payload.
+   * The type of the message. Which types occur depends on the receiver:
+   *
+   * - The page gets `ready` (with a database copy), `changed` (with a transaction), `alive` or `failed` (with a text).
+   * - A REST request gets `status`, any number of `piece`, and `end`, which has a text if the response was aborted.
+   * - A socket command gets `end` with its reply.
+   * - A socket gets `event`, with the event's name and payload.
    */
   readonly kind: "ready" | "changed" | "alive" | "failed" | "status" | "piece" | "end" | "event";
   readonly to: string;
@@ -26,5 +29,5 @@ export interface EngineMessage {
   readonly body: Bytes;
 }
 
-/** Milliseconds between two `alive`. */
+/** The time between two `alive` messages, in milliseconds. */
 export const PULSE = 500;

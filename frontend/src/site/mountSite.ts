@@ -1,3 +1,4 @@
+/** Connects the dashboard to the in-browser engine, starts that engine, and mounts the static site. */
 import { mount } from "svelte";
 import { nodeOnPage } from "../run/nodeOnPage.svelte";
 import { servedFiles } from "../run/servedFiles.svelte";
@@ -8,7 +9,8 @@ import { engineTransport } from "./engineTransport";
 import SiteApp from "./SiteApp.svelte";
 
 Object.assign(transport, engineTransport);
-Object.assign(window, { ringscope: transport }); // REST for the browser's console, and for the benchmark
+// The browser's console and the benchmark use this to reach the REST API.
+Object.assign(window, { ringscope: transport });
 nodeOnPage.codeFor = codeFor;
 nodeOnPage.edit = editFile;
 void engine.start();

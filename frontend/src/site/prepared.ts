@@ -1,4 +1,4 @@
-/** Answers from the build, for the time without an engine: the lists of the start page, and the runs of demos. */
+/** Serves responses that were computed at build time, so that the start page and the demos work without the engine. */
 import { ROOT } from "../routing/routes";
 import { gradeAt, restoreSnapshots, type SavedRun } from "../run/savedSource";
 import type { Frame, RunGrade, Snapshot, StartBody } from "../wire";
@@ -13,12 +13,12 @@ interface PreparedDemo {
   readonly snapshots: readonly Snapshot[];
 }
 
-/** Names of the demos in the id of a run, or in a path. */
+/** Return the names of the demos that occur as `demo-<name>` in a run id or a URL path. */
 const demosIn = (text: string): string[] =>
   [...text.matchAll(/\bdemo-([\w-]+)/g)].map(([, name]) => name!).filter((name) => Object.hasOwn(MANIFEST.demos, name));
 
 const loaded = new Map<string, Promise<PreparedDemo | null>>();
-/** Return the demo that `text` names, unless the engine is there. */
+/** Load the prebuilt data of the demo in a run id or path. Resolves to null if there is none or the engine is ready. */
 export async function preparedDemo(text: string): Promise<PreparedDemo | null> {
   const [name] = demosIn(text);
   if (!name || engine.state === "ready") return null;
@@ -43,7 +43,7 @@ async function load(name: string): Promise<PreparedDemo> {
 }
 
 const opened = new Map<string, Promise<unknown>>();
-/** Let the engine compute the demos that `text` names. */
+/** Make the engine compute each demo that occurs in a run id or path, unless it has already done so. */
 export async function openDemos(text: string): Promise<void> {
   for (const name of demosIn(text)) {
     noteChange("/api/runs");
@@ -58,13 +58,13 @@ export async function openDemos(text: string): Promise<void> {
 
 const changeKey = (path: string) => `changed ${ROOT}${path}`;
 
-/** The visitor adds to the list at `path`, so from now on only the engine knows it. */
+/** Record that the user has changed the list at `path`, so that its prebuilt response is no longer used. */
 function noteChange(path: string): void {
   if (engine.isSupported)
     void startData.then(({ answers }) => path in answers && localStorage.setItem(changeKey(path), "yes"));
 }
 
-/** Return the answer to a request, if it needs no engine. */
+/** Return the prebuilt response body for a REST request, or undefined if the request must go to the engine. */
 export async function preparedAnswer(path: string, { method = "GET", body }: RequestInit): Promise<string | undefined> {
   if (method !== "GET") {
     noteChange(path);
@@ -78,7 +78,7 @@ export async function preparedAnswer(path: string, { method = "GET", body }: Req
   return (demo ?? (await startData)).answers[path];
 }
 
-/** Return the answer to an event of a socket, if it needs no engine. */
+/** Return a demo's prebuilt frame for a "watch" or "seek" event, or undefined if the event must go to the engine. */
 export async function preparedFrame(
   event: string,
   { run = "", tick = 0 }: { run?: string; tick?: number },

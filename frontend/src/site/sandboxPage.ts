@@ -1,8 +1,9 @@
 /**
- * The frame in which the engine's worker is started.
+ * The script of the sandboxed frame that starts the engine's worker.
  *
- * The frame has no origin, so the worker reaches no storage, cache or cookie of the site. The worker inherits the frame's
- * policy, which allows no address. And unlike a frame, a worker can neither navigate nor open a peer connection.
+ * The frame has no origin, so the worker cannot reach the site's storage, cache or cookies. The worker inherits the
+ * frame's Content Security Policy, which blocks all network requests. Unlike a frame, a worker also cannot navigate or
+ * open a WebRTC connection.
  */
 export const SANDBOX_SCRIPT = `onmessage = ({ source, data, ports }) => {
   if (source !== parent) return;

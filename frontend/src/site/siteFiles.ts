@@ -1,7 +1,7 @@
-/** The files that `make site` puts beside the page. */
+/** Loads the data files that `make site` builds for the static site. */
 import { ROOT } from "../routing/routes";
 
-/** Compressed; `size` in bytes. */
+/** A gzip-compressed file of the site. `size` is its compressed size in bytes. */
 export interface SiteFile {
   readonly path: string;
   readonly size: number;
@@ -14,7 +14,7 @@ export const MANIFEST = JSON.parse(document.getElementById("manifest")!.textCont
   readonly start: SiteFile;
 };
 
-/** `onBytes`: gets the size of each piece of a large file, which gives way to the others. */
+/** Fetch and decompress a file. If `onBytes` is given, it gets each chunk's size, and the download has low priority. */
 export async function fetchFile({ path }: SiteFile, onBytes?: (count: number) => void): Promise<Response> {
   const response = await fetch(`${ROOT}/${path}`, { priority: onBytes ? "low" : "high" });
   if (!response.ok) throw new Error(`${path} has status ${response.status}`);
@@ -27,7 +27,7 @@ export async function fetchFile({ path }: SiteFile, onBytes?: (count: number) =>
   return new Response(response.body!.pipeThrough(counter).pipeThrough(new DecompressionStream("gzip")));
 }
 
-/** Answers of an unused server by path, and sources of nodes by name. */
+/** The REST responses of a fresh server by path, and the source code of the skeleton and example nodes by name. */
 export const startData: Promise<{ answers: Texts; skeletons: Texts; examples: Texts }> = fetchFile(MANIFEST.start).then(
   (file) => file.json(),
 );

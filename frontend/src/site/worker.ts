@@ -1,9 +1,9 @@
-/** The engine's web worker: starts Python, and passes on the page's messages. */
+/** The engine's web worker. It starts Python with Pyodide, and forwards the page's calls to `BrowserEngine`. */
 import type { PyCallable, PyProxy } from "pyodide/ffi";
 import { kernelCalls } from "./kernelCalls";
 import { type EngineCall, type EngineMessage, type EngineStart, PULSE } from "./messages";
 
-/** A message comes back at once, where a timer takes 4 ms. */
+/** `sleep(0)` yields through this channel, because a message arrives at once while a timer takes 4 ms. */
 const turns = new MessageChannel();
 const sleepers: (() => void)[] = [];
 turns.port1.onmessage = () => sleepers.shift()!();
@@ -21,7 +21,7 @@ onmessage = async ({ data: { files, copy, journal }, ports: [port] }: MessageEve
   };
   const load = (name: string) =>
     import(/* @vite-ignore */ URL.createObjectURL(new Blob([files[name]!], { type: "text/javascript" })));
-  // Pyodide fetches its own parts.
+  // Pyodide fetches its own files. The worker has no network, so we serve them from `files`.
   globalThis.fetch = async (url) =>
     new Response(files[String(url).split("/").at(-1)!], { headers: { "Content-Type": "application/wasm" } });
   onunhandledrejection = ({ reason }) => fail(reason);
@@ -32,7 +32,7 @@ onmessage = async ({ data: { files, copy, journal }, ports: [port] }: MessageEve
     const python = await loadPyodide({
       indexURL: "engine:/",
       createPyodideModule: (await load("pyodide.asm.mjs")).default,
-      env: { PYTHONHASHSEED: "0" }, // so a node with a set of texts plays the same after a reload
+      env: { PYTHONHASHSEED: "0" }, // A node that iterates over a set of strings must behave the same after a reload.
     });
     const { _module: memory } = python as unknown as { _module: { HEAP32: Int32Array<ArrayBuffer> } };
     python.registerJsModule("bridge", {

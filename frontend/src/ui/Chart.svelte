@@ -1,5 +1,5 @@
 <script lang="ts" generics="P extends ChartPoint">
-  /** Curves in the page's colours: counts over time with a cursor, or measured points with intervals. */
+  /** A zoomable line chart. It shows counts per tick with a cursor if `time` is set, and measured points otherwise. */
   import { roundNumbers, shortNumber } from "./axis";
   import {
     bandPath,
@@ -29,25 +29,25 @@
     title: string;
     curves: readonly ChartCurve<P>[];
     xTitle?: string;
-    /** What the names of the curves are values of. */
+    /** The title of the legend, such as the setting whose values name the curves. */
     legendTitle?: string | undefined;
-    /** Names along the x axis; the x of a point is then an index. */
+    /** Labels for a categorical x axis. A point's `x` is then an index into this list. */
     categories?: readonly string[] | undefined;
-    /** Text of a y value. */
+    /** Formats a y value for display. */
     format?: (y: number) => string;
-    /** Makes x the ticks of a run: the chart shares its cursor and zoom. */
+    /** If set, the x axis shows the ticks of a run, and the chart shares that run's cursor and zoom. */
     time?: { readonly tick: number; readonly zoom: Zoom; goToMark(tick: number): void };
-    /** Called for a click or Enter on a point or dot, with the index of its curve. */
+    /** Called when the user clicks a point or dot, or presses Enter on it. `curve` is the index of its curve. */
     onpick?: (curve: number, point: P) => void;
   } = $props();
 
-  /** In pixels: margins, a character, the shift between curves at one x, and how near the pointer has to be. */
+  /** In pixels: three margins, a character's width, the offset between curves at the same x, and the hover radius. */
   const [LEFT, RIGHT, TOP, CHARACTER, DODGE, REACH] = [52, 18, 8, 8, 7, 24];
   const id = $props.id();
   let outerWidth = $state(0);
   let outerHeight = $state(0);
   let pointedTick: number | null = $state(null);
-  /** Index of a target. */
+  /** The index in `targets` of the highlighted point, or -1 if there is none. */
   let pointed = $state(-1);
 
   const width = $derived(outerWidth / scale.value);
@@ -55,7 +55,7 @@
   const inner = $derived(Math.max(1, width - LEFT - RIGHT));
   const bottom = $derived(Math.max(TOP + 1, height - (xTitle ? 40 : 22)));
 
-  /** What can be pointed at: all points, then all dots. */
+  /** Everything that the user can hover over: first the points of all curves, and then their dots. */
   const targets = $derived(
     time
       ? []
@@ -86,7 +86,7 @@
   const y = (value: number) => bottom - ((value - least) / (most - least)) * (bottom - TOP);
   const valueAt = (pixels: number) => zoom.valueAt((pixels / scale.value - LEFT) / inner);
   const xText = (value: number) => categories?.[value] ?? String(value);
-  /** Round ticks, or those measured values whose texts fit. */
+  /** The x values to label: round tick numbers on a time axis, or else the measured values whose labels fit. */
   const xLabels = $derived.by(() => {
     if (time) return roundNumbers(zoom.from, zoom.to, (zoom.span * 70) / inner);
     const fits = (a: number, b: number) => x(b) - x(a) > ((xText(a) + xText(b)).length / 2 + 1) * CHARACTER;
@@ -117,7 +117,7 @@
     const box = event.currentTarget.getBoundingClientRect();
     const [left, top] = [event.clientX - box.left, event.clientY - box.top];
     if (time) pointedTick = Math.round(Math.max(zoom.from, Math.min(zoom.to, valueAt(left))));
-    // Within its disc, a point wins against the dots below it.
+    // A point gets a head start of about its radius, so that it is chosen over the dots that it covers.
     const distances = targets.map(
       ({ curve, point, kind }) =>
         Math.hypot(xIn(curve)(point.x) - left / scale.value, y(point.y) - top / scale.value) -
@@ -261,7 +261,7 @@
   }
   text {
     fill: var(--quiet);
-    font-size: 13.1px; /* still 13 if the box has a fraction of a pixel less */
+    font-size: 13.1px; /* This stays at least 13px even if the SVG is scaled down by a fraction of a pixel. */
   }
   path {
     fill: none;

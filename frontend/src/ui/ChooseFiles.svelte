@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Button that opens the browser's dialog for files or a folder. */
+  /** A button that opens the browser's dialog for choosing files or a folder. */
   import Icon from "./Icon.svelte";
 
   let {
@@ -13,7 +13,7 @@
     onchoose,
   }: {
     text: string;
-    /** For screen readers. */
+    /** The label of the file input for screen readers. */
     label?: string;
     accept?: string;
     many?: boolean;
@@ -26,7 +26,7 @@
 
   function choose() {
     const files = [...(input.files ?? [])];
-    input.value = ""; // else choosing the same file again, after an edit, fires no event
+    input.value = ""; // Without this reset, choosing the same file again after editing it would fire no event.
     if (files.length) onchoose(files);
   }
 </script>

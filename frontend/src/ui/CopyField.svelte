@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Read-only field with a button that copies its value. */
+  /** A read-only text field with a button that copies its value. `what` names the value for screen readers. */
   import Icon from "./Icon.svelte";
 
   let { label, what, text, hint = "" }: { label: string; what: string; text: string; hint?: string } = $props();
@@ -12,7 +12,7 @@
       await navigator.clipboard.writeText(text);
       status = "Copied";
     } catch {
-      status = "Press Ctrl+C"; // the text is selected
+      status = "Press Ctrl+C"; // The text is already selected.
       field?.focus();
     }
   }

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** A problem, with links to continue. */
+  /** Shows an error's title and details, with an optional retry button and a link to the start page. */
   import { START } from "../routing/routes";
   import { link } from "../routing/router.svelte";
   import type { Problem } from "../wire";
@@ -10,9 +10,9 @@
     home = true,
   }: {
     problem: Problem;
-    /** Retries; undefined: no such button. */
+    /** Called by the "Try again" button. If it is omitted, there is no such button. */
     again?: () => void;
-    /** Link to the start page. */
+    /** Whether to show a link to the start page. */
     home?: boolean;
   } = $props();
 </script>

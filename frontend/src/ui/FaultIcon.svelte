@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Icon of a fault's effect; `plain`: in the colour of the text. */
+  /** The icon for a fault's effect (`does`), such as "cuts". With `plain`, it has the colour of the text around it. */
   import { iconColor, iconPath } from "./faultIcons";
 
   let { does, size = 1, plain = false }: { does: string; size?: number; plain?: boolean } = $props();

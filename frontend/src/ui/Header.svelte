@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Top bar of every page: link to the start page, title and help. */
+  /** The top bar of every page, with the logo, the page's own title and tools, and the help button. */
   import type { Snippet } from "svelte";
   import { START } from "../routing/routes";
   import { link } from "../routing/router.svelte";
@@ -11,9 +11,9 @@
     children,
     tools,
   }: {
-    /** Link to the start page. */
+    /** Whether the logo links to the start page. */
     home?: boolean;
-    /** Keyboard shortcuts for the help; undefined: those of a run. */
+    /** The keyboard shortcuts to list in the help. The default is the shortcuts of a run's page. */
     keys?: KeyHelp;
     children?: Snippet;
     tools?: Snippet;

@@ -1,5 +1,5 @@
 <script lang="ts" module>
-  /** Keyboard shortcuts: the keys, and what they do. */
+  /** A list of keyboard shortcuts as [keys, description] pairs. */
   export type KeyHelp = readonly (readonly [string, string])[];
   const KEYS: KeyHelp = [
     ["← →", "one tick back, forward"],
@@ -72,7 +72,7 @@
 </script>
 
 <script lang="ts">
-  /** Help: theme, keyboard shortcuts and glossary, opened with `?`. */
+  /** The help button and its dialog, which has the theme switch, the keyboard shortcuts and the glossary. */
   import { IS_SITE, ROOT } from "../routing/routes";
   import Icon from "./Icon.svelte";
   import { isTyping } from "./keyboard";
@@ -82,7 +82,7 @@
   let {
     keys = KEYS,
   }: {
-    /** Default: the shortcuts of a run. */
+    /** The keyboard shortcuts to list. The default is the shortcuts of a run's page. */
     keys?: KeyHelp | undefined;
   } = $props();
   let open = $state(false);

@@ -30,6 +30,7 @@
 </script>
 
 <script lang="ts">
+  /** A decorative icon in the current text colour. `size` is in rem. */
   let { name, size = 1 }: { name: IconName; size?: number } = $props();
 </script>
 

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Why points were lost: the rule, expected and actual values, and causes. */
+  /** Explains why a check lost points. It shows the rule, the expected and actual results, and the possible causes. */
   import type { LostPoints } from "../wire";
 
   let { explanation }: { explanation: LostPoints } = $props();

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Button that opens rarely needed controls. A click on a button among them closes it, and so does a sent form. */
+  /** A "…" button that opens a menu of rarely used controls. Clicking a button or submitting a form in it closes it. */
   import type { Snippet } from "svelte";
   import Icon from "./Icon.svelte";
 

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Modal dialog, open while it is mounted. Its button, Escape and a click outside close it. */
+  /** A modal dialog, open while mounted. Its button, Escape and (unless `tall`) a click outside call `onclose`. */
   import { onDestroy, type Snippet, tick } from "svelte";
 
   let {
@@ -12,9 +12,9 @@
   }: {
     title: string;
     width?: string;
-    /** Fill the height of the window. */
+    /** Whether the dialog fills the height of the window. */
     tall?: boolean;
-    /** Text of the button that closes it; empty: the content has its own. */
+    /** The label of the close button. Pass "" to omit the button if the content has its own. */
     button?: string;
     onclose: () => void;
     children: Snippet;
@@ -23,14 +23,14 @@
   const id = $props.id();
   const show = (dialog: HTMLDialogElement) => dialog.showModal();
 
-  // The browser's `close` event comes up to a frame late, and would then close what was opened since.
+  // Call `onclose` only once. The browser's `close` event can be a frame late, and could close a newer dialog.
   let isClosed = false;
   function close() {
     if (!isClosed) onclose();
     isClosed = true;
   }
 
-  // Browsers return the focus when a dialog is closed, but not when it is removed while open.
+  // Browsers restore the focus when a dialog is closed, but not when it is removed while open.
   const opener = document.activeElement;
   onDestroy(async () => {
     await tick();

@@ -1,8 +1,8 @@
 <script lang="ts">
-  /** On the static site: says that something needs a server, and where to get one. */
+  /** A note on the static site that a feature needs an installed Ringscope, with a link to the instructions. */
   import { ROOT } from "../routing/routes";
 
-  /** `what`: the subject of the sentence, in the singular. */
+  /** `what` names the feature. It starts the sentence and must be singular. */
   let { what }: { what: string } = $props();
 </script>
 

@@ -22,12 +22,13 @@
 </script>
 
 <script lang="ts">
+  /** Renders a lesson's text, with paragraphs, *emphasis* and `code`. */
   let {
     text,
     plain = false,
   }: {
     text: string;
-    /** Render one paragraph without a `p`. */
+    /** Whether to render only the first paragraph, without a surrounding `<p>`. */
     plain?: boolean;
   } = $props();
 </script>

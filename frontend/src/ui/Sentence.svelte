@@ -1,7 +1,9 @@
 <script lang="ts">
   /**
-   * A changing sentence that a browser may translate. A translation replaces text nodes, which the page would go on
-   * updating unseen. So the pages of a run forbid translation, and each new sentence here is a new element.
+   * A changing sentence that the browser is allowed to translate.
+   *
+   * Translation replaces text nodes, so Svelte would keep updating nodes that are no longer visible. A run's pages
+   * therefore forbid translation, and this component creates a new element for each new sentence.
    */
   let { text }: { text: string } = $props();
 </script>

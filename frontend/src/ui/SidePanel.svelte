@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** What takes the place of a column until it is closed. The keyboard gets into it, and back with Escape. */
+  /** A panel that replaces a column of the dashboard. It takes the keyboard focus, and Escape closes it. */
   import { onDestroy, type Snippet } from "svelte";
   import { takeFocus } from "./focus";
   import Icon from "./Icon.svelte";
@@ -9,7 +9,7 @@
   const opener = document.activeElement;
   onDestroy(() => {
     if (opener instanceof HTMLElement && opener.isConnected) opener.focus();
-    void takeFocus(); // a link may have opened the panel, or a control that is gone
+    void takeFocus(); // The opener may be gone, or a URL may have opened the panel.
   });
 
   function closeOnEscape(event: KeyboardEvent) {

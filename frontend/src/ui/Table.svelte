@@ -1,25 +1,25 @@
 <script lang="ts" module>
   import type { Snippet } from "svelte";
 
-  /** A column: its cells contain `text`, or what `draw` renders. */
+  /** A column of a table. Its cells are rendered by `draw` if that is given, and otherwise contain `text`. */
   export interface Column<Row> {
     readonly title: string;
     readonly text?: (row: Row) => string | number;
     readonly draw?: Snippet<[row: Row]>;
-    /** Makes the text a button; `label` is its name for screen readers. */
+    /** If set, the text becomes a button that calls `open`. `label` names that button for screen readers. */
     readonly open?: (row: Row) => void;
     readonly label?: (row: Row) => string;
-    /** `number`: aligned right; `mono`: monospaced; `head`: header of the row. */
+    /** The style of the cells: right-aligned ("number"), monospaced ("mono") or row header ("head"). */
     readonly kind?: "number" | "mono" | "head";
-    /** CSS class that colours the text, such as `bad`. */
+    /** Returns the CSS class that colours a cell's text, such as `bad`. */
     readonly tone?: (row: Row) => string;
-    /** The title is only for screen readers. */
+    /** Whether the title is only for screen readers. */
     readonly hiddenTitle?: boolean;
   }
 </script>
 
 <script lang="ts" generics="Row">
-  /** Table of any rows, defined by its columns. */
+  /** A table that renders rows of any type according to its column definitions. */
   let {
     caption,
     quiet = false,
@@ -30,15 +30,15 @@
     more = "",
   }: {
     caption: string;
-    /** The caption is only for screen readers. */
+    /** Whether the caption is only for screen readers. */
     quiet?: boolean;
     columns: readonly Column<Row>[];
     rows: readonly Row[];
-    /** Maximum number of rows shown; further ones are counted. */
+    /** The maximum number of rows to show. A note below the table counts the rest. */
     most?: number;
-    /** Shown when there are no rows. */
+    /** The text to show if there are no rows. */
     empty?: string;
-    /** Hint how to see the rows that are not shown. */
+    /** A hint on how to see the rows that are not shown. */
     more?: string;
   } = $props();
   const hidden = $derived(rows.length - most);

@@ -1,5 +1,5 @@
 <script lang="ts" generics="Name extends string">
-  /** Tab list with arrow keys. The caller renders the tab panel, with the id `panel`. */
+  /** A row of tabs that the arrow keys can switch between. The caller renders the content, with the id `panel`. */
   import { type Snippet, tick } from "svelte";
 
   let {
@@ -11,11 +11,11 @@
     onchoose,
   }: {
     label: string;
-    /** Name and title of each. */
+    /** The name and the visible title of each tab. */
     tabs: readonly (readonly [name: Name, title: string])[];
     chosen: Name;
     panel: string;
-    /** Content of each tab; undefined: its title. */
+    /** If set, each tab is drawn as a card with this content instead of its title. */
     cards?: Snippet<[Name]>;
     onchoose: (name: Name) => void;
   } = $props();

@@ -1,4 +1,5 @@
 <script lang="ts">
+  /** Shows the notifications that `showToast` has added, in the bottom left corner. */
   import Icon from "./Icon.svelte";
   import { dismiss, toasts, type Toast } from "./toasts.svelte";
 
@@ -45,7 +46,7 @@
     color: var(--text);
     pointer-events: auto;
   }
-  /* Copied links can contain a whole run. */
+  /* The text can be very long, because a copied link may contain a whole run. */
   .text {
     max-height: 8rem;
     overflow: auto;

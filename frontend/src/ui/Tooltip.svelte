@@ -1,4 +1,5 @@
 <script lang="ts">
+  /** A tooltip beside the pixel position (`x`, `y`). It opens towards the middle of a container `width` pixels wide. */
   let { x, y, width, title, text }: { x: number; y: number; width: number; title: string; text: string } = $props();
   const right = $derived(x > width / 2);
 </script>

@@ -3,10 +3,10 @@
 </script>
 
 <script lang="ts">
-  /** Icon of a check's result. Shapes differ, not only colours. */
+  /** The icon for a check's result. Each result has its own shape, so that it does not depend on colour alone. */
   import Icon from "./Icon.svelte";
 
-  /** `word`: text for screen readers. */
+  /** `word` is the result as screen readers announce it. */
   let { state, word = state }: { state: VerdictState; word?: string } = $props();
   const icon = $derived(({ passed: "check", failed: "cross", pending: "dots" } as const)[state]);
 </script>

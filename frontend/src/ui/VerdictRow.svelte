@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Expandable row of a check or property: icon, name, status, text and details. */
+  /** An expandable list row for a check or a property, with its icon, name, status, text and details. */
   import type { Snippet } from "svelte";
   import type { HTMLButtonAttributes } from "svelte/elements";
   import Verdict, { type VerdictState } from "./Verdict.svelte";
@@ -19,23 +19,23 @@
     ...rest
   }: {
     state: VerdictState;
-    /** The result, for screen readers. */
+    /** The result as screen readers announce it. */
     word?: string;
     name: string;
-    /** Status, at the right. */
+    /** Renders the status at the right end of the row. */
     side: Snippet;
     text?: string;
-    /** Lines of text shown while the row is collapsed. */
+    /** The number of lines of `text` to show while the row is collapsed. */
     lines?: number;
-    /** The row is a heading, so that screen readers can jump to it. */
+    /** Whether the row is marked up as a heading, so that screen readers can jump to it. */
     heading?: boolean;
-    /** Low, for a part of the dashboard. */
+    /** Whether to use less height, to fit a small panel of the dashboard. */
     compact?: boolean;
-    /** Of all undecided rows, this one is due first. */
+    /** Whether to highlight this row as the next one to be decided. */
     isNext?: boolean;
-    /** Data attributes of the row. */
+    /** The `data-*` attributes to set on the row. */
     row?: Readonly<Record<`data-${string}`, string>>;
-    /** Details, while the row is open. */
+    /** The details to show below the row. Pass them only while the row is expanded. */
     children?: Snippet | undefined;
   } & Omit<HTMLButtonAttributes, "name"> = $props();
 </script>

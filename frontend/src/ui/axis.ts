@@ -1,6 +1,10 @@
-/** Ticks of an axis. */
+/** Chooses and formats the labels of a chart's axis. */
 
-/** Return round numbers from `from` to `to`, at least `apart` from each other: multiples of 1, 2, 5, 10, 20, … `finest` 0 allows fractions. */
+/**
+ * Return evenly spaced round numbers between `from` and `to`, for labelling an axis.
+ *
+ * The step is 1, 2 or 5 times a power of ten, and at least `minStep`. Pass 0 as `finest` to allow steps below 1.
+ */
 export function roundNumbers(from: number, to: number, apart: number, finest = 1): number[] {
   const power = 10 ** Math.floor(Math.log10(Math.max(finest, apart)));
   const step = [1, 2, 5, 10].map((n) => n * power).find((n) => n >= apart)!;
@@ -10,7 +14,7 @@ export function roundNumbers(from: number, to: number, apart: number, finest = 1
   );
 }
 
-/** Return a number in three digits, such as 12.3K. */
+/** Format a number with at most three significant digits, such as `12.3K`. */
 export const shortNumber: (value: number) => string = new Intl.NumberFormat("en", {
   notation: "compact",
   maximumSignificantDigits: 3,

@@ -1,6 +1,6 @@
-/** What a chart draws, and its paths. */
+/** The data types of a chart, and the functions that turn its points into SVG paths. */
 
-/** `low` and `high`: the ends of its interval. `label`: its name, besides its values. */
+/** A point of a chart. `low` and `high` are the ends of its error bar, and `label` is extra text for its tooltip. */
 export interface ChartPoint {
   readonly x: number;
   readonly y: number;
@@ -11,31 +11,31 @@ export interface ChartPoint {
 
 export interface ChartCurve<P extends ChartPoint = ChartPoint> {
   readonly name: string;
-  /** In the order of x. */
+  /** The points of the line, sorted by x. */
   readonly points: readonly P[];
   /** Single measurements, which the line does not connect. */
   readonly dots?: readonly P[];
-  /** Token of a colour with a meaning, such as `failed`. */
+  /** The name of a colour in tokens.css, such as `failed`. By default, the curve gets a neutral colour. */
   readonly color?: string;
 }
 
 type ToPixel = (value: number) => number;
 
-/** Colours that do not mean good or bad. Dashes tell the curves apart without them. */
+/** The default colours, none of which means good or bad. The dash patterns distinguish the curves without colour. */
 const COLORS = ["reply", "write", "hue-3", "left", "hue-6", "accent"];
 const DASHES = ["none", "7 4", "2 3", "9 3 2 3", "14 4"];
 
 export const curveStyle = ({ color }: ChartCurve, index: number): string =>
   `color: var(--${color ?? COLORS[index % COLORS.length]}); --dashes: ${DASHES[index % DASHES.length]}`;
 
-/** Return the points of counts per tick, without those that repeat the one before. */
+/** Convert one count per tick, from tick `start` on, into chart points. Unchanged values are skipped. */
 export function countPoints(start: number, counts: readonly number[]): ChartPoint[] {
   const points: ChartPoint[] = [];
   counts.forEach((y, i) => (y !== counts[i - 1] || i === counts.length - 1) && points.push({ x: start + i, y }));
   return points;
 }
 
-/** Return the points from `from` to `to`, and one more on each side, to which the line leads. */
+/** Return the points with x between `from` and `to`, plus one more on each side so that the line reaches the edges. */
 export function pointsWithin<P extends ChartPoint>(points: readonly P[], from: number, to: number): readonly P[] {
   const end = points.findIndex(({ x }) => x > to);
   return points.slice(
@@ -53,13 +53,13 @@ export const extentOf = (values: readonly number[]): [least: number, most: numbe
 export const linePath = (points: readonly ChartPoint[], x: ToPixel, y: ToPixel): string =>
   points.map((point, i) => `${i ? "L" : "M"}${x(point.x).toFixed(1)} ${y(point.y).toFixed(1)}`).join("");
 
-/** Return the area between the ends of the intervals. */
+/** Return the SVG path of the band between the points' `low` and `high` values. */
 export function bandPath(points: readonly ChartPoint[], x: ToPixel, y: ToPixel): string {
   const edge = (end: "low" | "high") => points.map((point) => ({ x: point.x, y: point[end] ?? point.y }));
   return linePath([...edge("low"), ...edge("high").reverse()], x, y);
 }
 
-/** Return a line that keeps each value until the next. Points in one column of pixels become one stroke, with their peaks. */
+/** Return the SVG path of a step line. Points in the same pixel column are merged, keeping their extremes. */
 export function stairsPath(points: readonly ChartPoint[], x: ToPixel, y: ToPixel): string {
   let path = linePath(points.slice(0, 1), x, y);
   for (let i = 0; i < points.length;) {

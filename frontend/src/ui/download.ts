@@ -1,4 +1,4 @@
-/** Files that the page makes for the user. */
+/** Creates files in the browser and offers them for download. */
 
 type CsvValue = string | number | null | undefined;
 
@@ -10,7 +10,7 @@ export function download(name: string, content: Blob): void {
 
 function csvCell(cell: CsvValue): string {
   if (typeof cell !== "string") return String(cell ?? "");
-  const text = /^\s*[=+\-@]/.test(cell) ? `'${cell}` : cell; // or a spreadsheet would compute it
+  const text = /^\s*[=+\-@]/.test(cell) ? `'${cell}` : cell; // Keep spreadsheets from running it as a formula.
   return /[",;\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 

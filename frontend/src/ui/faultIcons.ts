@@ -1,4 +1,4 @@
-/** Icon and colour for each effect of a fault; strokes in a square from -8 to 8. */
+/** The SVG path and the colour of the icon for each effect of a fault. The coordinates range from -8 to 8. */
 const ICONS: Readonly<Record<string, readonly [path: string, colour: string]>> = {
   cuts: ["M-3.2 3 2.5-6.5M3.2 3-2.5-6.5M-4 2.8A1.8 1.8 0 1 0-3.99 2.8M4 2.8A1.8 1.8 0 1 0 4.01 2.8", "failed"],
   loses: ["M-7 0H-5.5M-4 0H-2.5M-1 0H.5M2-2.5 7 2.5M7-2.5 2 2.5", "suspect-text"],

@@ -1,6 +1,6 @@
 import { tick } from "svelte";
 
-/** Focus the page's content if the focused element has disappeared, instead of the top of the document. */
+/** If no element has the keyboard focus, move it to `<main>`, so that Tab does not start at the top of the page. */
 export async function takeFocus(): Promise<void> {
   await tick();
   const main = document.querySelector("main");

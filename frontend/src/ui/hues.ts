@@ -1,7 +1,7 @@
-/** Colours for what users' nodes name: kinds of messages, values of attributes, looks. */
+/** The colours for things that a user's node defines, such as message kinds and attribute values. */
 import type { CellView } from "../wire";
 
-/** Names of their tokens. */
+/** The names of these colours in tokens.css. */
 export const HUES = ["hue-0", "hue-1", "hue-2", "hue-3", "hue-4", "hue-5", "hue-6", "hue-7"] as const;
 export type Hue = (typeof HUES)[number];
 
@@ -20,5 +20,5 @@ const NAMED: Readonly<Record<NonNullable<CellView["color"]>, Hue | "failed" | "o
   red: "failed",
 };
 
-/** A colour as the look of a node names it. */
+/** Return the CSS value for a colour name that a user's node can choose, such as "teal". */
 export const namedColor = (name: keyof typeof NAMED): string => `var(--${NAMED[name]})`;

@@ -1,6 +1,6 @@
 /**
- * Replacement for the browser's storage, which may be blocked in a frame of another site. It lasts until the page is
- * closed. Import this module before all that use the storage.
+ * Replaces `localStorage` and `sessionStorage` with in-memory versions if the browser blocks them, as it may in a frame
+ * of another site. Import this module before any module that uses them.
  */
 function memory(): Pick<Storage, "getItem" | "setItem" | "removeItem"> {
   const entries = new Map<string, string>();

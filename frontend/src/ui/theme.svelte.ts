@@ -1,5 +1,5 @@
-/** Theme, and the page's colours for canvases and plots. */
-// This module may be in a chunk that runs before the imports of the entry.
+/** The light or dark theme, and the theme's colours for drawing on a canvas. */
+// The bundler may run this module before the entry point's imports, so it imports the storage fallback itself.
 import "./storage";
 
 export type Theme = "system" | "light" | "dark";
@@ -34,7 +34,7 @@ class Colours {
     this.set(order[(order.indexOf(this.theme) + 1) % order.length]!);
   }
 
-  /** Return a colour token of the current theme as rgb. */
+  /** Return the current value of the CSS colour variable `--<name>`, as an `rgb(…)` string. */
   token(name: string): string {
     const probe = document.createElement("i");
     probe.style.color = `var(--${name})`;
@@ -54,7 +54,7 @@ class Colours {
 export const colours = new Colours();
 export const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
-/** Scale factor of text on very wide screens, for drawings. */
+/** The factor by which text is enlarged on very wide screens. Drawings use it to grow with the text. */
 class Scale {
   value = $state(this.measure());
 

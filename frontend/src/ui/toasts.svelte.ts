@@ -7,19 +7,20 @@ export interface Toast {
   readonly action: ToastAction | null;
 }
 
-/** Button in a toast, such as "Undo". */
+/** A button in a toast, such as "Undo". */
 export interface ToastAction {
   readonly name: string;
   readonly run: () => void;
 }
 
-/** In milliseconds. */
+/** How long a toast stays visible. */
 const DURATION = { good: 5_000, bad: 12_000 };
 const DURATION_WITH_ACTION = 12_000;
 
 export const toasts: { list: Toast[] } = $state({ list: [] });
 let count = 0;
 
+/** Show a short notification that disappears by itself. Only the three newest toasts are kept. */
 export function showToast(
   text: string,
   title: string,
@@ -35,7 +36,7 @@ export function dismiss(id: number): void {
   toasts.list = toasts.list.filter((toast) => toast.id !== id);
 }
 
-/** Copy a value to the clipboard and confirm it with a toast. */
+/** Copy `text` to the clipboard and confirm that in a toast. `what` names the text in the toast, such as "link". */
 export async function copy(text: string, what: string): Promise<void> {
   try {
     await navigator.clipboard.writeText(text);

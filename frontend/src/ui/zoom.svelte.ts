@@ -1,15 +1,16 @@
-/** The visible part of an axis, and the gestures that change it. */
+/** Zooming and panning along a chart's axis, by mouse wheel, touch and keyboard. */
 import type { Attachment } from "svelte/attachments";
 import { on } from "svelte/events";
 import { isTyping } from "./keyboard";
 
 export const ZOOM_HINT = "Zoom: wheel, pinch, or z and Shift Z; 0 shows all";
 
+/** The range of an axis that is currently visible. */
 export class Zoom {
-  /** null: the whole axis, also when it grows. */
+  /** The visible range, or null to show the whole axis, even as it grows. */
   private part: readonly [from: number, to: number] | null = $state.raw(null);
 
-  /** `whole`: the ends of the axis; `least`: the shortest part of it, by default a hundredth. */
+  /** `whole` returns the ends of the axis. `least` is the smallest visible span, by default 1% of the axis. */
   constructor(
     private readonly whole: () => readonly [from: number, to: number],
     private readonly least?: number,
@@ -31,7 +32,7 @@ export class Zoom {
     return this.part !== null;
   }
 
-  /** Return the place of a value: from 0 to 1 if it is visible. */
+  /** Return the relative position of `value` in the visible range, from 0 at the left edge to 1 at the right edge. */
   shareOf(value: number): number {
     return (value - this.from) / this.span;
   }
@@ -44,7 +45,7 @@ export class Zoom {
     return value >= this.from && value <= this.to;
   }
 
-  /** Magnify by `factor`; the value `around` keeps its place. */
+  /** Zoom in by `factor`, or out if it is below 1. The value `around` stays at the same position on screen. */
   by(factor: number, around: number): void {
     const [first, last] = this.whole();
     const span = Math.max(this.least ?? (last - first) / 100, this.span / factor);
@@ -55,7 +56,7 @@ export class Zoom {
     this.show(this.from + distance, this.span);
   }
 
-  /** Move to a value, if it is out of sight. */
+  /** If `value` is outside the visible range, pan to centre it. */
   reveal(value: number): void {
     if (!this.shows(value)) this.pan(value - this.valueAt(0.5));
   }
@@ -64,7 +65,7 @@ export class Zoom {
     this.part = null;
   }
 
-  /** Return what each key does. */
+  /** Return the handlers for the zoom keys, by key name. They zoom in or out around the value `around`, or reset. */
   keys(around: number): Record<string, () => void> {
     return { z: () => this.by(2, around), Z: () => this.by(0.5, around), 0: () => this.reset() };
   }
@@ -76,13 +77,18 @@ export class Zoom {
   }
 }
 
-/** Pixels of the wheel that double the size; a touchpad reports a pinch as a few with the control key. */
+/** The wheel distances in pixels that double the zoom. A touchpad reports a pinch as small wheel events with Ctrl. */
 const [WHEEL, PINCH] = [200, 70];
 
 const isScrolled = (element: Element | null): boolean =>
   element !== null && (element.scrollTop > 0 || isScrolled(element.parentElement));
 
-/** Zoom by wheel, two fingers and keys. `valueAt`: of pixels from the element's left edge; `focus`: the value that keys zoom to. */
+/**
+ * Return a Svelte attachment that lets the user change `zoom` by mouse wheel, pinch and keyboard.
+ *
+ * @param valueAt Converts a distance in pixels from the element's left edge to a value on the axis.
+ * @param focus Returns the value around which the keys zoom.
+ */
 export function zoomable(zoom: Zoom, valueAt: (x: number) => number, focus: () => number): Attachment<HTMLElement> {
   return (element) => {
     const under = (clientX: number) => valueAt(clientX - element.getBoundingClientRect().left);
@@ -91,7 +97,7 @@ export function zoomable(zoom: Zoom, valueAt: (x: number) => number, focus: () =
     function wheel(event: WheelEvent) {
       const { deltaX, deltaY, ctrlKey, shiftKey, clientX } = event;
       const pans = shiftKey || Math.abs(deltaX) > Math.abs(deltaY);
-      // Whoever scrolls past a chart does not want to zoom.
+      // A user who is just scrolling past the chart does not want to zoom.
       if (!ctrlKey && !zoom.isZoomed && (pans || deltaY > 0 || isScrolled(element))) return;
       event.preventDefault();
       if (pans) zoom.pan(valueAt(deltaX || deltaY) - valueAt(0));
