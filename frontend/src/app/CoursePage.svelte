@@ -34,7 +34,7 @@
   const isCpp = $derived(!!node && writtenInCpp[node]);
   const file = $derived(nodeName && (served?.source || source || served?.file || nodeName));
   /** The name of the graded code for the headline. It is empty for the built-in store if no user's code is served. */
-  const whose = $derived(file ?? (servedFiles.named.length ? "The built-in store" : ""));
+  const subject = $derived(file ?? (servedFiles.named.length ? "The built-in store" : ""));
   /** The text of each scenario that grades the node, by name. It is null until they are loaded. */
   let texts: ReadonlyMap<string, string> | null = $state.raw(null);
   const scenarios = $derived(node ? SCENARIOS.filter(({ name }) => texts?.has(name)) : SCENARIOS);
@@ -56,14 +56,17 @@
   const isDone = $derived(done > 0 && done === scenarios.length);
   const sum = (assignment: Assignment, part: "total" | "max") =>
     scenariosOf(assignment).reduce((sum, { name }) => sum + (grades[name]?.[assignment][part] ?? 0), 0);
-  const both = (part: "total" | "max") => assignments.map((assignment) => sum(assignment, part)).join(" + ");
+  const pointsPerAssignment = (part: "total" | "max") =>
+    assignments.map((assignment) => sum(assignment, part)).join(" + ");
 
   /** The headline's result for C++. The rows show live runs, but the official runs decide the points. */
   const resultOfCpp = $derived.by(() => {
     const standing = standings.of(node!);
     const state = standing?.confirmation?.state ?? (standings.failure ? "unconfirmed" : "pending");
-    if (state === "pending") return `earns ${both("total")} of ${both("max")} points (provisional)`;
-    if (state === "unconfirmed") return `earns ${both("total")} of ${both("max")} points (not confirmed)`;
+    if (state === "pending")
+      return `earns ${pointsPerAssignment("total")} of ${pointsPerAssignment("max")} points (provisional)`;
+    if (state === "unconfirmed")
+      return `earns ${pointsPerAssignment("total")} of ${pointsPerAssignment("max")} points (not confirmed)`;
     const [points, max] = [sumOf(standing!, "points"), sumOf(standing!, "max")];
     return state === "passed"
       ? `has passed: ${points} points`
@@ -114,8 +117,10 @@
       {#if node && (problem || refusal)}{file} is not graded
       {:else if !isDone}Grading {file ?? "the course's scenarios"}…
       {:else if isCpp}{file} {resultOfCpp}
-      {:else if both("total") === both("max")}{whose ? `${whose} has passed` : "Passed"}: {both("total")} points
-      {:else}{whose ? `${whose} earns ` : ""}{both("total")} of {both("max")} points{/if}
+      {:else if pointsPerAssignment("total") === pointsPerAssignment("max")}{subject
+          ? `${subject} has passed`
+          : "Passed"}: {pointsPerAssignment("total")} points
+      {:else}{subject ? `${subject} earns ` : ""}{pointsPerAssignment("total")} of {pointsPerAssignment("max")} points{/if}
     </h1>
     <p class="quiet">
       {node

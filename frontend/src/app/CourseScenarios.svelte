@@ -8,23 +8,23 @@
 
   let { scenarios }: { scenarios: readonly ScenarioInfo[] | null } = $props();
 
-  const own = $derived(servedFiles.own);
-  const offered = $derived(SCENARIOS.filter(({ name }) => !own || own.tests.includes(name)));
-  const assignments = $derived(ASSIGNMENT_IDS.filter((one) => offered.some(({ kind }) => kind === one)));
-  const isUploaded = (name: string) => scenarios?.some((one) => one.name === name && !one.shipped);
+  const servedNode = $derived(servedFiles.own);
+  const offered = $derived(SCENARIOS.filter(({ name }) => !servedNode || servedNode.tests.includes(name)));
+  const assignments = $derived(ASSIGNMENT_IDS.filter((assignment) => offered.some(({ kind }) => kind === assignment)));
+  const isUploaded = (name: string) => scenarios?.some((scenario) => scenario.name === name && !scenario.shipped);
 </script>
 
 <div class="stack course">
   {#each assignments as assignment (assignment)}
     <section class="stack" aria-label={ASSIGNMENTS[assignment]}>
-      <h2 class="quiet small">{ASSIGNMENTS[assignment]}{own ? `, with ${own.source}` : ""}</h2>
+      <h2 class="quiet small">{ASSIGNMENTS[assignment]}{servedNode ? `, with ${servedNode.source}` : ""}</h2>
       <ul>
         {#each offered.filter(({ kind }) => kind === assignment) as { name, words } (name)}
           <li>
             <button
               class="box"
               disabled={scenarioLoader.busy}
-              onclick={() => scenarioLoader.scenario(name, undefined, own?.node)}
+              onclick={() => scenarioLoader.scenario(name, undefined, servedNode?.node)}
             >
               <Icon name="play" size={0.875} />
               <strong class="wrap">{name}</strong>

@@ -13,8 +13,8 @@
 
   let { scenarios }: { scenarios: readonly ScenarioInfo[] | null } = $props();
 
-  const own = $derived(servedFiles.own);
-  const ownScenario = $derived(scenarios?.find(({ name }) => name === own?.name));
+  const servedNode = $derived(servedFiles.own);
+  const nodeScenario = $derived(scenarios?.find(({ name }) => name === servedNode?.name));
 
   /** The scenario that the Explore card offers. It has a partition in which both sides write. */
   const SCENARIO = "double-booking";
@@ -63,12 +63,12 @@
     <h2 id="explore"><a href="#scenarios">Explore</a></h2>
     <p class="quiet">
       Inject more than twenty kinds of faults, rewind, and branch at any tick; or let a search find what breaks
-      {own?.source ?? "the store"}.
+      {servedNode?.source ?? "the store"}.
     </p>
     <p class="row way">
-      {#if own}
-        {#if ownScenario}
-          <FindFailure name={own.name} text={withSetting(ownScenario.text, "NODE", own.node!)} />
+      {#if servedNode}
+        {#if nodeScenario}
+          <FindFailure name={servedNode.name} text={withSetting(nodeScenario.text, "NODE", servedNode.node!)} />
         {/if}
       {:else}
         <button disabled={scenarioLoader.busy} onclick={() => scenarioLoader.scenario(SCENARIO)}>

@@ -53,12 +53,12 @@
   async function playable(files: readonly FileWithPath[]): Promise<PlayableFile[]> {
     if (files.length > MAX_CHOICES || files.some(({ path }) => /\.(cpp|h)$/i.test(path))) return [];
     const found: PlayableFile[] = [];
-    for (const one of files) {
-      const { kind } = await recognize(one.file);
+    for (const entry of files) {
+      const { kind } = await recognize(entry.file);
       if (kind === "log" || kind === "archive") return [];
-      if (kind === "scenario" || kind === "recording" || kind === "lesson") found.push({ ...one, kind });
+      if (kind === "scenario" || kind === "recording" || kind === "lesson") found.push({ ...entry, kind });
       // Treat an unrecognised `.conf` as a scenario, so that the user sees its mistakes as scenario errors.
-      if (kind === "unknown" && /\.conf$/i.test(one.path)) found.push({ ...one, kind: "scenario" });
+      if (kind === "unknown" && /\.conf$/i.test(entry.path)) found.push({ ...entry, kind: "scenario" });
     }
     return found;
   }

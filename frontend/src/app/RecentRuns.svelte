@@ -18,7 +18,7 @@
   /** The ids of up to two runs that are selected for comparison. */
   let selected: readonly string[] = $state.raw([]);
   const toggle = (id: string) =>
-    (selected = selected.includes(id) ? selected.filter((one) => one !== id) : [...selected.slice(-1), id]);
+    (selected = selected.includes(id) ? selected.filter((otherId) => otherId !== id) : [...selected.slice(-1), id]);
 
   // Fetch the stored grades of the finished runs one at a time, so that the server stays responsive.
   $effect(() => {
@@ -33,11 +33,11 @@
   });
 
   /** Describe what distinguishes a run from others of the same scenario: its code, and its actions or its fork. */
-  function difference({ injected, parent, forked_at, node }: RunInfo): string {
-    const deeds = injected.map(({ words }) => words);
+  function describeVariant({ injected, parent, forked_at, node }: RunInfo): string {
+    const actions = injected.map(({ words }) => words);
     const branch = parent === null ? "" : `branch at tick ${forked_at}`;
-    const whose = node?.source ?? (servedFiles.named.length ? "built-in store" : "");
-    return [whose, deeds.length ? `you ${deeds.join(", ")}` : branch].filter(Boolean).join(", ");
+    const codeName = node?.source ?? (servedFiles.named.length ? "built-in store" : "");
+    return [codeName, actions.length ? `you ${actions.join(", ")}` : branch].filter(Boolean).join(", ");
   }
 
   function started({ created }: RunInfo): string {
@@ -78,7 +78,7 @@
           />
           <a title="Run id {run.run_id}" {...link(runRoute(run.id))}>
             <span class="one-line">
-              <strong>{run.label || run.name}</strong> <span class="quiet">{difference(run)}</span>
+              <strong>{run.label || run.name}</strong> <span class="quiet">{describeVariant(run)}</span>
             </span>
             {#if score}
               <strong class={score.lost ? "bad" : ""}>{score.won} of {score.max} points</strong>

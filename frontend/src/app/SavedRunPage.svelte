@@ -24,7 +24,9 @@
     const found = /^#story=(\d{1,3})$/.exec(hash);
     return found ? Number(found[1]) : null;
   };
-  const run = untrack(() => new Run(saved.info.id, tickOf(location.hash), (tell) => new SavedSource(saved, tell)));
+  const run = untrack(
+    () => new Run(saved.info.id, tickOf(location.hash), (onUpdate) => new SavedSource(saved, onUpdate)),
+  );
 
   const partial = $derived(
     saved.info.tick < saved.info.ticks ? `, the first ${saved.info.tick} of its ${saved.info.ticks} ticks` : "",

@@ -27,23 +27,23 @@
   const chosenSeed = $derived(seed === "" || seed === null ? undefined : Number(seed));
   const wanted = $derived(words.trim().toLowerCase());
   const found = $derived(
-    (scenarios ?? []).filter((one) => `${one.name} ${one.summary}`.toLowerCase().includes(wanted)),
+    (scenarios ?? []).filter((scenario) => `${scenario.name} ${scenario.summary}`.toLowerCase().includes(wanted)),
   );
   const groups = $derived(
     GROUPS.map(([group, title, about]) => ({
       group,
       title,
       about,
-      members: found.filter((one) => one.group === group),
+      members: found.filter((scenario) => scenario.group === group),
     })).filter(({ members }) => members.length),
   );
 
-  const own = $derived(servedFiles.own);
+  const servedNode = $derived(servedFiles.own);
   /** Return the served node to run a scenario with, unless the scenario names its own node. */
-  const nodeFor = ({ text }: ScenarioInfo) => (namesNode(text) ? null : own?.node);
+  const nodeFor = ({ text }: ScenarioInfo) => (namesNode(text) ? null : servedNode?.node);
   // A new scenario names the served node in its text. Without `@digest`, the name means the latest version.
   $effect(() => {
-    const text = newScenarioText(own?.node?.split("@")[0]);
+    const text = newScenarioText(servedNode?.node?.split("@")[0]);
     untrack(() => draft.follow(text));
   });
 
@@ -52,7 +52,7 @@
 
 <section class="stack" aria-labelledby="scenarios">
   <div class="row bar">
-    <h2 id="scenarios" tabindex="-1">All scenarios{own ? `, with ${own.source}` : ""}</h2>
+    <h2 id="scenarios" tabindex="-1">All scenarios{servedNode ? `, with ${servedNode.source}` : ""}</h2>
     <label class="field">
       Search
       <input type="search" placeholder="partition, quorum …" bind:value={words} />

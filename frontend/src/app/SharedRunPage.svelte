@@ -22,6 +22,7 @@
     "It may be truncated. Ask the sender for a new one, or for the run's .conf.",
   );
 
+  const [BAD_REQUEST, UNPROCESSABLE] = [400, 422];
   const CHANGED = "The link may come from another version of Ringscope, or be damaged.";
   const OTHER_RULES = "The link comes from another version of Ringscope, which may compute another run.";
 
@@ -38,7 +39,7 @@
 
   /** If the server rejected the scenario, explain that it came from the link, because the user did not write it. */
   const withContext = (original: Problem): Problem =>
-    original.status === 400 || original.status === 422
+    original.status === BAD_REQUEST || original.status === UNPROCESSABLE
       ? {
           ...original,
           title: "This server cannot run the scenario of this link",

@@ -24,10 +24,11 @@
   let runs = $state.raw<RunInfo[] | null>(null);
   let problem = $state.raw<Problem | null>(null);
 
-  const own = $derived(servedFiles.own);
+  const servedNode = $derived(servedFiles.own);
   const playing = $derived(
     runs?.find(
-      ({ state, of_lesson, node }) => state === "running" && !of_lesson && (!own || node?.source === own.source),
+      ({ state, of_lesson, node }) =>
+        state === "running" && !of_lesson && (!servedNode || node?.source === servedNode.source),
     ) ?? null,
   );
 
@@ -51,16 +52,16 @@
 <!-- Hidden until the served files are known, so that an early click does not run the built-in store by mistake. -->
 <main class="stack" class:waiting={!IS_SITE && !servedFiles.isKnown}>
   <section class="stack hero">
-    {#if own}
-      <h1 class="headline wrap">Watch {own.source} run</h1>
+    {#if servedNode}
+      <h1 class="headline wrap">Watch {servedNode.source} run</h1>
       <p class="quiet">
         Every peer runs your code, and runs it anew when you save. Load a scenario, watch it live, crash peers with a
         click, and see which checks pass.
       </p>
-      {#if own.error}
+      {#if servedNode.error}
         <div class="notice bad" role="alert">
           <strong>Your last save does not load, so the version before it plays.</strong>
-          <pre class="small">{own.error}</pre>
+          <pre class="small">{servedNode.error}</pre>
         </div>
       {/if}
     {:else}
@@ -78,11 +79,11 @@
     {/if}
     <div class="row ways">
       <ChooseFiles text="Load a .conf" label="Choose a file" many primary onchoose={fileOpener.open} />
-      {#if !own || own.tests.length}
-        <a {...link(COURSE)}><Icon name="check" /> Grade {own?.source ?? "all seven"}</a>
+      {#if !servedNode || servedNode.tests.length}
+        <a {...link(COURSE)}><Icon name="check" /> Grade {servedNode?.source ?? "all seven"}</a>
       {:else}
-        <button disabled={scenarioLoader.busy} onclick={() => scenarioLoader.scenario(own.name)}>
-          <Icon name="play" size={0.875} /> Play {own.source}
+        <button disabled={scenarioLoader.busy} onclick={() => scenarioLoader.scenario(servedNode.name)}>
+          <Icon name="play" size={0.875} /> Play {servedNode.source}
         </button>
       {/if}
       {#if playing}<a class="watch" {...link(runRoute(playing.id))}>

@@ -1,7 +1,7 @@
 /** Updates the URL in the address bar, throttled to the rate that browsers allow. */
 
 /** The minimum time between two updates. Safari allows 100 updates in 30 seconds, and other browsers allow more. */
-const INTERVAL = 310;
+const MIN_INTERVAL_MS = 310;
 
 let pending: string | null = null;
 let timer = 0;
@@ -22,7 +22,7 @@ export function flushUrl(): void {
   timer = window.setTimeout(() => {
     timer = 0;
     flushUrl();
-  }, INTERVAL);
+  }, MIN_INTERVAL_MS);
 }
 
 /** Discard any delayed URL update. Call this when the browser itself has changed the URL. */

@@ -62,9 +62,9 @@ const FOCUS = {
           ? { type: "peer", peer }
           : null;
     },
-    write(query: URLSearchParams, one: Selection | null) {
-      if (one) query.set(one.type, one.type === "peer" ? String(one.peer) : one.key);
-      if (one?.type === "key" && one.operation) query.set("operation", String(one.operation));
+    write(query: URLSearchParams, selection: Selection | null) {
+      if (selection) query.set(selection.type, selection.type === "peer" ? String(selection.peer) : selection.key);
+      if (selection?.type === "key" && selection.operation) query.set("operation", String(selection.operation));
     },
   },
   /** Whether to show the selected peer's contents instead of offering actions for it. */
@@ -173,7 +173,9 @@ export type Route =
   | { readonly name: "play"; readonly packed: string };
 
 function read<F extends Record<string, Field<unknown>>>(fields: F, query: URLSearchParams): Values<F> {
-  return Object.fromEntries(Object.entries(fields).map(([name, one]) => [name, one.read(query)])) as Values<F>;
+  return Object.fromEntries(
+    Object.entries(fields).map(([name, parameter]) => [name, parameter.read(query)]),
+  ) as Values<F>;
 }
 
 /** The focus in which nothing is selected or filtered, and no panel is open. */
@@ -182,10 +184,10 @@ export const DEFAULT_FOCUS: Focus = read(FOCUS, new URLSearchParams());
 export const START: Route = { name: "start" };
 export const COURSE: Route = { name: "course" };
 export const LESSONS: Route = { name: "learn", lesson: null };
-export const runRoute = (run: string, some: Partial<RunRoute> = {}): RunRoute => ({
+export const runRoute = (run: string, overrides: Partial<RunRoute> = {}): RunRoute => ({
   tick: null,
   ...DEFAULT_FOCUS,
-  ...some,
+  ...overrides,
   name: "run",
   run,
 });
@@ -194,9 +196,9 @@ export const experimentRoute = (run = ""): ExperimentRoute => ({
   name: "experiment",
   run,
 });
-export const gradeRoute = (grading: string | null, some: Partial<GradeRoute> = {}): GradeRoute => ({
+export const gradeRoute = (grading: string | null, overrides: Partial<GradeRoute> = {}): GradeRoute => ({
   ...read(GRADE, new URLSearchParams()),
-  ...some,
+  ...overrides,
   name: "grade",
   grading,
 });
@@ -205,20 +207,20 @@ export const gradeRoute = (grading: string | null, some: Partial<GradeRoute> = {
 export function parseUrl(path: string, search: string, hash = ""): Route | null {
   const names = segmentsOf(IS_SITE ? pathOnSite(path, search) : path);
   if (!names) return null;
-  const [kind = "runs", one = null, other = null, ...more] = names;
+  const [kind = "runs", id = null, secondId = null, ...more] = names;
   const query = new URLSearchParams(search);
   if (kind === "compare")
-    return one && other ? { name: "compare", a: one, b: other, more, ...read(TICK, query) } : null;
-  if (other !== null) return null;
+    return id && secondId ? { name: "compare", a: id, b: secondId, more, ...read(TICK, query) } : null;
+  if (secondId !== null) return null;
   if (kind === "runs")
-    return one === null ? START : { name: "run", run: one, ...read(TICK, query), ...read(FOCUS, query) };
-  if (kind === "write" && IS_SITE) return { name: "write", node: one };
-  if (kind === "grade") return { name: "grade", grading: one, ...read(GRADE, query) };
-  if (kind === "experiment" && one === null) return { name: "experiment", ...read(EXPERIMENT, query) };
-  if (kind === "course" && one === null)
+    return id === null ? START : { name: "run", run: id, ...read(TICK, query), ...read(FOCUS, query) };
+  if (kind === "write" && IS_SITE) return { name: "write", node: id };
+  if (kind === "grade") return { name: "grade", grading: id, ...read(GRADE, query) };
+  if (kind === "experiment" && id === null) return { name: "experiment", ...read(EXPERIMENT, query) };
+  if (kind === "course" && id === null)
     return query.get("node") ? { name: "course", node: query.get("node")! } : COURSE;
-  if (kind === "learn") return { name: "learn", lesson: one ?? (hash.length > 1 ? hash : null) };
-  return kind === "play" && one === null ? { name: "play", packed: hash.replace(/^#/, "") } : null;
+  if (kind === "learn") return { name: "learn", lesson: id ?? (hash.length > 1 ? hash : null) };
+  return kind === "play" && id === null ? { name: "play", packed: hash.replace(/^#/, "") } : null;
 }
 
 /** Return the decoded segments of a path, or null if one is malformed. */
@@ -278,7 +280,7 @@ export function serverUrl(route: Route): string {
 
 function buildUrl(names: readonly string[], fields: Record<string, Field<unknown>>, route: Route): string {
   const query = new URLSearchParams();
-  for (const [name, one] of Object.entries(fields)) one.write(query, route[name as keyof Route]);
+  for (const [name, parameter] of Object.entries(fields)) parameter.write(query, route[name as keyof Route]);
   const path = `${ROOT}/${names.map(encodeURIComponent).join("/")}`;
   return query.size ? `${path}?${query.toString()}` : path;
 }

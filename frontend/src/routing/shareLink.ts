@@ -25,7 +25,7 @@ export interface SharedRun extends Partial<SharedCode> {
 /** The maximum length of a link in characters. Some browsers, mail programs and chats truncate longer links. */
 export const MAX_LINK_LENGTH = 8_000;
 /** The limit for the decompressed size, because even a short link can expand enormously. */
-const MAX_DECODED = 1_000_000;
+const MAX_DECODED_BYTES = 1_000_000;
 
 /** A lesson file, with its name and its TOML text. */
 export interface LessonFile {
@@ -54,9 +54,9 @@ async function decode<T extends object>(text: string, ...fields: (keyof T & stri
     const letters = atob(text.replaceAll("-", "+").replaceAll("_", "/"));
     const bytes = Uint8Array.from(letters, (letter) => letter.charCodeAt(0));
     const found: unknown = JSON.parse(await decompress(bytes));
-    const texts =
+    const hasOnlyStrings =
       typeof found === "object" && found !== null && Object.values(found).every((value) => typeof value === "string");
-    return texts && fields.every((name) => name in found) ? (found as T) : null;
+    return hasOnlyStrings && fields.every((name) => name in found) ? (found as T) : null;
   } catch {
     return null;
   }
@@ -69,7 +69,7 @@ async function decompress(bytes: Uint8Array<ArrayBuffer>): Promise<string> {
   for (let part = await reader.read(); !part.done; part = await reader.read()) {
     parts.push(part.value as Uint8Array<ArrayBuffer>);
     size += part.value.length;
-    if (size > MAX_DECODED) throw new RangeError("too long");
+    if (size > MAX_DECODED_BYTES) throw new RangeError("too long");
   }
   return new Blob(parts).text();
 }

@@ -46,9 +46,9 @@
 
   let entered = $state("");
 
-  function close(with_: boolean) {
-    if (!with_) forgetToken(); // A wrong token would also block what guests may do.
-    pending?.done(with_);
+  function close(hasToken: boolean) {
+    if (!hasToken) forgetToken(); // A wrong token would also block what guests may do.
+    pending?.done(hasToken);
     pending = null;
     entered = "";
   }

@@ -47,15 +47,16 @@ export function settledAt(
   const [earliest, latest] = [last + MIN_TICKS, last + MAX_PATIENCES * patience];
   const changes = properties.filter(({ tick, kind }) => tick > last && tick < latest && kind !== "unchecked");
   // Once the member lists are wrong, the fault has taken effect, so we need not wait the full `patience`.
-  const struck = changes.find(({ name, standing }) => name === "completeness" && standing === "open")?.tick ?? Infinity;
-  const since = Math.max(earliest, Math.min(struck, last + patience));
+  const effectTick =
+    changes.find(({ name, standing }) => name === "completeness" && standing === "open")?.tick ?? Infinity;
+  const since = Math.max(earliest, Math.min(effectTick, last + patience));
   const candidates = [since, ...new Set(changes.map(({ tick }) => tick).filter((tick) => tick > since))];
-  const calm = candidates.find(
+  const settled = candidates.find(
     (tick) =>
       tick <= now &&
       propertiesAt(properties, tick).every(({ standing, isUntested }) => standing !== "open" || isUntested),
   );
-  return calm ?? (latest <= now ? latest : null);
+  return settled ?? (latest <= now ? latest : null);
 }
 
 export interface AftermathInput {
@@ -79,14 +80,14 @@ const VIOLATIONS: Readonly<Record<string, string>> = {
   accuracy: "live peers were taken for dead",
 };
 /** The maximum number of kinds of faults, or of ticks, that the sentence lists. More are summarised. */
-const MAX_DEEDS = 3;
+const MAX_LISTED_ITEMS = 3;
 
 /** Describe what the user did, such as "crashed peers 3 and 5 and split the network". */
-function describeDeeds(faults: readonly ActionInfo[]): string {
+function describeFaults(faults: readonly ActionInfo[]): string {
   const alike = [...groupBy(faults, ({ deed, words }) => deed || words).values()];
-  if (alike.length > MAX_DEEDS) return `injected ${faults.length} faults`;
-  const describe = (some: readonly ActionInfo[]) =>
-    some[0]!.deed ? `${some[0]!.deed} ${namePeers(some.flatMap(({ peers }) => peers))}` : some[0]!.words;
+  if (alike.length > MAX_LISTED_ITEMS) return `injected ${faults.length} faults`;
+  const describe = (group: readonly ActionInfo[]) =>
+    group[0]!.deed ? `${group[0]!.deed} ${namePeers(group.flatMap(({ peers }) => peers))}` : group[0]!.words;
   return joinWords(alike.map(describe));
 }
 
@@ -95,7 +96,7 @@ export const checksLost = ({ comparison, grade }: Pick<AftermathInput, "comparis
   grade?.failed.filter(({ id }) => comparison?.checks.some(({ check, a, b }) => check === id && a > b)) ?? [];
 
 /** Return clauses that say when the crashed peers were removed, and when the missing copies were restored. */
-function recovery({ intervention: { first, last }, until, marks, properties }: AftermathInput): string[] {
+function describeRecovery({ intervention: { first, last }, until, marks, properties }: AftermathInput): string[] {
   const later = (tick: number) => `${plural(tick - last, "tick")} later`;
   const since = marks.filter(({ tick }) => tick >= first && tick < until);
   const facts: string[] = [];
@@ -108,19 +109,19 @@ function recovery({ intervention: { first, last }, until, marks, properties }: A
   // Report missing copies only if the injected faults caused them, and no crash in the scenario added to them.
   const changes = properties.filter(({ tick, kind }) => tick > first && tick <= until && kind !== "unchecked");
   const copies = changes.filter(({ name }) => name === "replicas");
-  const isOwn = copies.some(({ tick, standing }) => tick <= last + 1 && standing !== "holds");
+  const isCausedByFaults = copies.some(({ tick, standing }) => tick <= last + 1 && standing !== "holds");
   const isLost = changes.some(({ name, standing }) => name === "durability" && standing === "violated");
   const repaired = copies.find(({ tick, standing }) => tick - 1 > last && standing === "holds")?.tick;
-  const isShared = since.some(
+  const hasOtherCause = since.some(
     ({ kind, injected, tick }) => kind === "crashed" && !injected && tick < (repaired ?? until),
   );
-  if (isOwn && !isShared && !isLost)
+  if (isCausedByFaults && !hasOtherCause && !isLost)
     facts.push(repaired ? `every key had its copies again ${later(repaired - 1)}` : "some keys lack copies");
   return facts;
 }
 
 /** Return clauses about the violations and unanswered operations that the faults caused before snapshot `before`. */
-function harm(
+function describeHarm(
   { operations, marks_a, marks_b }: NonNullable<AftermathInput["comparison"]>,
   before = Infinity,
 ): string[] {
@@ -128,12 +129,12 @@ function harm(
     marks.flatMap(({ kind, detail }) => (kind === "violated" ? detail : []));
   const past = marks_b.filter(({ tick }) => tick < before);
   const violated = [...new Set(violatedIn(past))].filter((name) => !violatedIn(marks_a).includes(name));
-  const felt = violated.flatMap((name) => VIOLATIONS[name] ?? []);
+  const visibleEffects = violated.flatMap((name) => VIOLATIONS[name] ?? []);
   const unanswered = operations.filter(
     ({ a, b }) => b && isUnanswered(b) && b.ended! < before && !(a && isUnanswered(a)),
   );
   return [
-    ...(felt.length ? felt : violated.map((name) => `${name} was violated`)),
+    ...(visibleEffects.length ? visibleEffects : violated.map((name) => `${name} was violated`)),
     ...(unanswered.length ? [`${plural(unanswered.length, "operation")} got no answer`] : []),
   ];
 }
@@ -148,13 +149,13 @@ export function describeAftermath(input: AftermathInput): { text: string; isBad:
   const { first, last, faults } = intervention;
   const ticks = [...new Set(faults.map(({ tick }) => String(tick)))];
   const when =
-    ticks.length > MAX_DEEDS
+    ticks.length > MAX_LISTED_ITEMS
       ? `between ticks ${first} and ${last}`
       : `at tick${ticks.length > 1 ? "s" : ""} ${joinWords(ticks)}`;
-  const [harmed, lost] = [comparison ? harm(comparison, aheadOf) : [], checksLost(input)];
+  const [harmed, lost] = [comparison ? describeHarm(comparison, aheadOf) : [], checksLost(input)];
   const isBad = lost.length + harmed.length > 0;
   // If there was harm, details of the recovery would only distract from it.
-  const facts = isBad ? harmed : recovery(input);
+  const facts = isBad ? harmed : describeRecovery(input);
   const points = lost.reduce((sum, check) => sum + check.max - check.points, 0);
   if (lost.length)
     facts.push(`${plural(lost.length, "check")} ${aheadOf ? "will fail" : "failed"}, for ${plural(points, "point")}`);
@@ -163,7 +164,7 @@ export function describeAftermath(input: AftermathInput): { text: string; isBad:
     facts.push(isBad ? "the checks have yet to judge that" : "that has cost no points so far");
   else if (comparison && isOver && !isBad) facts.push("that cost no answer and no guarantee");
 
-  const deed = `You ${describeDeeds(faults)} ${when}`;
+  const deed = `You ${describeFaults(faults)} ${when}`;
   const list = facts.length > 2 ? `${facts.slice(0, -1).join(", ")}, and ${facts.at(-1)}` : facts.join(", and ");
   return { text: list ? `${deed}: ${list}.` : `${deed}.`, isBad };
 }

@@ -95,7 +95,7 @@ export async function fetchResponse(path: string, init: RequestInit = {}): Promi
 async function prepareRetry(
   { status, statusText }: Pick<Response, "status" | "statusText">,
   body: unknown,
-  sent: object,
+  sentHeaders: object,
 ): Promise<void> {
   // Our server sends a `Problem` with every error, so any other body must come from a proxy.
   if (isProblem(body)) {
@@ -103,7 +103,7 @@ async function prepareRetry(
     throw new ApiError(userMessage(body));
   }
   let detail = PROXY_REFUSALS[status] ?? "The server could not process the request.";
-  if (status === UNAUTHORIZED && "Authorization" in sent) {
+  if (status === UNAUTHORIZED && "Authorization" in sentHeaders) {
     forgetToken(); // With the token, the proxy would refuse all further requests of this tab.
     detail = TOKEN_REPLACES_LOGIN;
   }
@@ -168,14 +168,14 @@ async function stream<T>(path: string, init: RequestInit, onLine: (value: T) => 
   }
 }
 
-const INPUT = /^\s*\{.*"event": ?"(RunStarted|ActionApplied)"/;
+const INPUT_EVENT_LINE = /^\s*\{.*"event": ?"(RunStarted|ActionApplied)"/;
 
 /** Reduce the text of a recording to the lines that define the run's inputs. Any other text is returned unchanged. */
 export const inputsOf = (text: string): string =>
-  INPUT.test(text)
+  INPUT_EVENT_LINE.test(text)
     ? text
         .split("\n")
-        .filter((line) => INPUT.test(line))
+        .filter((line) => INPUT_EVENT_LINE.test(line))
         .join("\n")
     : text;
 
@@ -214,25 +214,25 @@ export const editLesson = (name: string, file: string | LessonSource | null): Pr
 
 // --- runs ---
 
-const runAt = (id: string, rest = ""): string => `/runs/${encodeURIComponent(id)}${rest && `/${rest}`}`;
+const runPath = (id: string, rest = ""): string => `/runs/${encodeURIComponent(id)}${rest && `/${rest}`}`;
 
 export const readRuns = (): Promise<RunInfo[]> => call("/runs");
 export const startRun = (run: StartBody): Promise<RunInfo> => post("/runs", run);
 /** Fetch the state and the history of a scenario after `tick` ticks, without starting a run. */
 export const previewRun = (text: string, tick: number, signal: AbortSignal): Promise<Frame> =>
   call("/preview", { ...withJson("POST", { text, tick }), signal });
-export const readRun = (id: string): Promise<RunInfo> => call(runAt(id));
-export const branchOff = (id: string, branch: BranchBody): Promise<RunInfo> => post(runAt(id, "branches"), branch);
-export const resumeRun = (id: string): Promise<RunInfo> => post(runAt(id, "resume"), {});
-export const stepRun = (id: string, ticks: number): Promise<RunInfo> => post(runAt(id, "step"), { ticks });
-export const setSpeed = (id: string, speed: number): Promise<RunInfo> => post(runAt(id, "speed"), { speed });
-export const labelRun = (id: string, label: string): Promise<RunInfo> => send("PATCH", runAt(id), { label });
+export const readRun = (id: string): Promise<RunInfo> => call(runPath(id));
+export const branchOff = (id: string, branch: BranchBody): Promise<RunInfo> => post(runPath(id, "branches"), branch);
+export const resumeRun = (id: string): Promise<RunInfo> => post(runPath(id, "resume"), {});
+export const stepRun = (id: string, ticks: number): Promise<RunInfo> => post(runPath(id, "step"), { ticks });
+export const setSpeed = (id: string, speed: number): Promise<RunInfo> => post(runPath(id, "speed"), { speed });
+export const labelRun = (id: string, label: string): Promise<RunInfo> => send("PATCH", runPath(id), { label });
 /** Delete a run, and return its last `RunInfo`, from which it can be started again. */
 export function deleteRun(id: string): Promise<RunInfo> {
   const deleted = readRun(id).then(async (info) => {
     // Abort the pending requests about the run. The server would reject any that arrive after the deletion.
     for (const [query, run] of openQueries) if (run === id) query.abort();
-    await call(runAt(id), { method: "DELETE" });
+    await call(runPath(id), { method: "DELETE" });
     return info;
   });
   const earlier = deletions.get(id) ?? false;
@@ -241,7 +241,7 @@ export function deleteRun(id: string): Promise<RunInfo> {
   return deleted;
 }
 export const compareRuns = (a: string, b: string): Promise<Comparison> =>
-  call(runAt(a, `compare/${encodeURIComponent(b)}`));
+  call(runPath(a, `compare/${encodeURIComponent(b)}`));
 /** Fetch one topic about a run, such as its grade or its messages. `query` is a URL query string. */
 export const fetchTopic = <T extends Topic>(
   id: string,
@@ -249,26 +249,26 @@ export const fetchTopic = <T extends Topic>(
   query = "",
   signal?: AbortSignal,
 ): Promise<Answers[T]> =>
-  call(`${runAt(id, topic === "info" ? "" : topic)}${query && `?${query}`}`, signal ? { signal } : {});
+  call(`${runPath(id, topic === "info" ? "" : topic)}${query && `?${query}`}`, signal ? { signal } : {});
 /** Fetch the story of a run. The server sends it several times, each time with more detail. */
 export const readStory = (id: string, onProgress: (story: Lesson) => void, signal: AbortSignal): Promise<void> =>
-  stream(runAt(id, "story"), { signal }, onProgress);
+  stream(runPath(id, "story"), { signal }, onProgress);
 /** Fetch the story of a run as the text of a lesson file. */
 export const readLessonText = (id: string): Promise<string> =>
-  fetchResponse(runAt(id, "lesson.toml")).then((answer) => answer.text());
+  fetchResponse(runPath(id, "lesson.toml")).then((answer) => answer.text());
 /** Return the download URL of one of a run's files, such as `dbg.log`. */
-export const fileOf = (id: string, name: string): string => `${ROOT}/api${runAt(id, name)}`;
+export const fileOf = (id: string, name: string): string => `${ROOT}/api${runPath(id, name)}`;
 
 // --- users' nodes ---
 
 export const readFiles = (): Promise<ServedFileList> => call("/files");
 /** Run the same scenario again with the current contents of the served files. */
-export const renewRun = (id: string): Promise<RunInfo> => post(runAt(id, "renew"), {});
-export const readDeterminism = (id: string): Promise<Determinism> => call(runAt(id, "determinism"));
-export const readReview = (id: string): Promise<Remarks> => call(runAt(id, "review"));
+export const renewRun = (id: string): Promise<RunInfo> => post(runPath(id, "renew"), {});
+export const readDeterminism = (id: string): Promise<Determinism> => call(runPath(id, "determinism"));
+export const readReview = (id: string): Promise<Remarks> => call(runPath(id, "review"));
 export const readVariables = (id: string, query: string, signal: AbortSignal): Promise<Variables> =>
-  call(runAt(id, `variables?${query}`), { signal });
-export const prepareDebugger = (id: string): Promise<DebugCommand> => post(runAt(id, "debug"), {});
+  call(runPath(id, `variables?${query}`), { signal });
+export const prepareDebugger = (id: string): Promise<DebugCommand> => post(runPath(id, "debug"), {});
 export const readCourseOf = (node: string): Promise<NodeScenario[]> =>
   call(`/nodes/${encodeURIComponent(node)}/course`);
 /** Fetch a node's points in the course's scenarios, and advice on what to fix next. */
@@ -314,7 +314,7 @@ export const chooseForClass = (id: string, choices: StaffChoices): Promise<LogGr
   post(`/grade-log/${encodeURIComponent(id)}/choices`, choices);
 /** Fetch the whole `dbg.log` that the replay with this id was built from. */
 export const readLog = (replay: string): Promise<Blob> =>
-  fetchResponse(runAt(replay, "dbg.log")).then((answer) => answer.blob());
+  fetchResponse(runPath(replay, "dbg.log")).then((answer) => answer.blob());
 /** Fetch lines `from` to `to`, inclusive, of the log that a replay was built from. Lines are numbered from 1. */
 export const readLines = (replay: string, from: number, to: number): Promise<LogLines> =>
   call(`/logs/${encodeURIComponent(replay)}/lines?from=${from}&to=${to}`);

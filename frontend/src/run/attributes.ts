@@ -19,10 +19,11 @@ export const valueText = (value: AttributeChange["value"]): string =>
   value === true ? "True" : value === false ? "False" : String(value ?? "None");
 
 /** Shorten `text` to at most `maxLength` characters, ending with "…" if it was cut. */
-export const clip = (text: string, most: number): string => (text.length > most ? `${text.slice(0, most - 1)}…` : text);
+export const clip = (text: string, maxLength: number): string =>
+  text.length > maxLength ? `${text.slice(0, maxLength - 1)}…` : text;
 
 /** Look up a name that the user chose. Inherited properties, such as `constructor`, are ignored. */
-const entry = <T>(record: Readonly<Record<string, T>> | undefined, name: string): T | undefined =>
+const getOwn = <T>(record: Readonly<Record<string, T>> | undefined, name: string): T | undefined =>
   record && Object.hasOwn(record, name) ? record[name] : undefined;
 
 export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K, T[]> {
@@ -37,7 +38,7 @@ export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K,
 
 const isSize = ({ name }: Track): boolean => name.startsWith("len(");
 export const isRole = ({ name, words }: Track): boolean => words.size > 0 && ROLE_ATTRIBUTES.includes(name);
-const hasMeaning = (track: Track): boolean => isRole(track) || TERM_ATTRIBUTES.includes(track.name);
+const isRoleOrTerm = (track: Track): boolean => isRole(track) || TERM_ATTRIBUTES.includes(track.name);
 
 /**
  * Group `changes` into one history per attribute, omitting attributes that were always None.
@@ -45,25 +46,26 @@ const hasMeaning = (track: Track): boolean => isRole(track) || TERM_ATTRIBUTES.i
  * Role and term come first, then attributes that vary, and then constants. `cutOff` gives each track's `until`.
  */
 export function tracksOf(changes: readonly AttributeChange[], cutOff: Readonly<Record<string, number>>): Track[] {
-  const tracks = [...groupBy(changes, ({ name }) => name)].flatMap(([name, some]): Track[] => {
-    const values = [...new Set(some.map(({ value }) => value))].filter((value) => value !== null);
+  const tracks = [...groupBy(changes, ({ name }) => name)].flatMap(([name, attributeChanges]): Track[] => {
+    const values = [...new Set(attributeChanges.map(({ value }) => value))].filter((value) => value !== null);
     const words = new Map(
       values.every((value) => typeof value === "number") ? [] : values.map((value, i) => [valueText(value), i]),
     );
-    const until = entry(cutOff, name) ?? Infinity;
+    const until = getOwn(cutOff, name) ?? Infinity;
     return values.length
-      ? [{ name, changes: groupBy(some, ({ peer }) => peer), words, varies: values.length > 1, until }]
+      ? [{ name, changes: groupBy(attributeChanges, ({ peer }) => peer), words, varies: values.length > 1, until }]
       : [];
   });
   const known = [...ROLE_ATTRIBUTES, ...TERM_ATTRIBUTES];
-  const rank = (track: Track) => (hasMeaning(track) ? known.indexOf(track.name) : known.length + Number(!track.varies));
+  const rank = (track: Track) =>
+    isRoleOrTerm(track) ? known.indexOf(track.name) : known.length + Number(!track.varies);
   return tracks.sort((a, b) => rank(a) - rank(b));
 }
 
 /** Return the names of up to two attributes to show on the ring by default, preferring the role and the term. */
 export const tellingNames = (tracks: readonly Track[]): string[] =>
   tracks
-    .filter((track) => hasMeaning(track) || (track.varies && !isSize(track)))
+    .filter((track) => isRoleOrTerm(track) || (track.varies && !isSize(track)))
     .slice(0, 2)
     .map(({ name }) => name);
 
@@ -78,7 +80,7 @@ export function attributeAt(
   tracks: readonly Track[] = [],
 ): string | undefined {
   const size = tracks.find((track) => track.name === name && isSize(track) && shown.tick <= track.until);
-  if (!size) return entry(shown.attributes[peer - 1], name);
+  if (!size) return getOwn(shown.attributes[peer - 1], name);
   return size.changes
     .get(peer)
     ?.findLast(({ tick }) => tick < shown.tick)

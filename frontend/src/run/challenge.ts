@@ -13,7 +13,7 @@ export interface Challenge {
 }
 
 /** The replicas crash this many ticks before the operation, which is too soon for other peers to repair the key. */
-const HEAD_START = 5;
+const HEAD_START_TICKS = 5;
 
 /**
  * Suggest a fault that should make the run fail, or return null if there is none to suggest.
@@ -26,15 +26,15 @@ export function challengeOf(info: RunInfo, operations: readonly OperationView[],
   const cut = { text: "Cut off peer 1, through which the others join", line: "CUT BETWEEN 1 AND OTHERS" };
   const cutOff = peers > 1 ? { tick: 1, key: null, suggestion: cut } : null;
   if (grade.mp1.checks.length) return cutOff;
-  const own = conceptsOf(info.node).ring
-    ? operations.filter((one) => one.key === key && one.outcome === "success")
+  const successes = conceptsOf(info.node).ring
+    ? operations.filter((operation) => operation.key === key && operation.outcome === "success")
     : [];
-  const target = own.find((one) => meaningOf(one).needs_key) ?? own[0];
+  const target = successes.find((operation) => meaningOf(operation).needs_key) ?? successes[0];
   if (key === null || !target) return grade.mp2.checks.length ? cutOff : null;
   const count = replicas - (meaningOf(target).writes ? write_quorum : read_quorum) + 1;
   if (count >= peers) return null;
-  const text = `Crash ${count} of the ${replicas} ${target === own[0] ? "peers that are to store" : "replicas of"} ${key}`;
+  const text = `Crash ${count} of the ${replicas} ${target === successes[0] ? "peers that are to store" : "replicas of"} ${key}`;
   const suggestion = { text, line: `FAIL REPLICAS ${count} ${quote(key)}` };
-  const created = target === own[0] ? 0 : own[0]!.ended! + 1;
-  return { tick: Math.min(target.started, Math.max(1, created, target.started - HEAD_START)), key, suggestion };
+  const created = target === successes[0] ? 0 : successes[0]!.ended! + 1;
+  return { tick: Math.min(target.started, Math.max(1, created, target.started - HEAD_START_TICKS)), key, suggestion };
 }

@@ -93,7 +93,7 @@ export abstract class Cursor {
   play(speed: number): void {
     const eventful = new Set(this.ticksOf("any").map(snapshotAfter));
     let [due, last, budget] = [this.position, performance.now(), 0];
-    let event = Math.max(0, ...[...eventful].filter((tick) => tick <= due));
+    let lastEvent = Math.max(0, ...[...eventful].filter((tick) => tick <= due));
     const playback = ++this.playbacks;
     this.playing = true;
     const advance = (now: number) => {
@@ -101,8 +101,8 @@ export abstract class Cursor {
       budget += (Math.max(0, now - last) / 1000) * speed;
       last = now;
       for (; due < this.end; due++) {
-        if (eventful.has(due)) event = due;
-        const cost = Math.min(MAX_PACE, Math.max(1 / MAX_PACE, USUAL_QUIET_TICKS / (due - event)));
+        if (eventful.has(due)) lastEvent = due;
+        const cost = Math.min(MAX_PACE, Math.max(1 / MAX_PACE, USUAL_QUIET_TICKS / (due - lastEvent)));
         if (budget < cost) break;
         budget -= cost;
       }

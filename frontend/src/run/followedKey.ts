@@ -29,7 +29,7 @@ export interface FollowedKey {
 }
 
 /** At least this many consecutive operations of the same kind in one tick count as a batch. */
-const BATCH = 8;
+const MIN_BATCH_SIZE = 8;
 
 /**
  * Return the key to follow by default: the key that a client used last, or else `tested`, the scenario's test key.
@@ -37,12 +37,12 @@ const BATCH = 8;
  * Batches of operations, and operations on keys that were never created, are ignored because they would distract.
  */
 export function usualKey(operations: readonly OperationView[], tested: string | null): string | null {
-  const stored = new Set(operations.flatMap((one) => (meaningOf(one).needs_key ? [] : one.key)));
+  const stored = new Set(operations.flatMap((operation) => (meaningOf(operation).needs_key ? [] : operation.key)));
   for (let end = operations.length; end > 0;) {
     const { started, kind } = operations[end - 1]!;
     let first = end - 1;
     while (operations[first - 1]?.started === started && operations[first - 1]!.kind === kind) first--;
-    const last = end - first < BATCH && operations.slice(first, end).findLast(({ key }) => stored.has(key));
+    const last = end - first < MIN_BATCH_SIZE && operations.slice(first, end).findLast(({ key }) => stored.has(key));
     if (last) return last.key;
     end = first;
   }
@@ -52,9 +52,9 @@ export function usualKey(operations: readonly OperationView[], tested: string | 
 /** Return the state and the copies of the key `name` in a snapshot, or null if there is nothing to show for it. */
 export function followKey(name: string, shown: Snapshot, operations: readonly OperationView[]): FollowedKey | null {
   const view = shown.keys?.find(({ key }) => key === name);
-  const own = operations.filter(({ key }) => key === name);
-  const write = own.findLast((one) => one.outcome === "success" && meaningOf(one).writes);
-  const crashed = crashedHolders(own, write, shown);
+  const keyOperations = operations.filter(({ key }) => key === name);
+  const write = keyOperations.findLast((operation) => operation.outcome === "success" && meaningOf(operation).writes);
+  const crashed = crashedHolders(keyOperations, write, shown);
   const isKnown = !shown.unknown.includes("keys");
   if (view) {
     // A crashed holder is no longer shown once all members have removed it.
@@ -68,14 +68,14 @@ export function followKey(name: string, shown: Snapshot, operations: readonly Op
     });
     const gone = [...recent, ...down.filter(({ peer }) => !recent.some((copy) => copy.peer === peer))];
     const copies = [...copiesOf(view, isKnown).filter(({ peer }) => !gone.some((copy) => copy.peer === peer)), ...gone];
-    const writtenTo = isKnown ? recipientsOf(value, own) : [];
+    const writtenTo = isKnown ? recipientsOf(value, keyOperations) : [];
     return { key, fate: "stored", value, position, replicas, copies, repairs, writtenTo };
   }
   if (!write || !isKnown || (shown.keys?.length ?? 0) < shown.key_count) return null;
   const absent = { key: name, value: null, position: null, replicas: [], repairs: [], writtenTo: [] };
   if (meaningOf(write).deletes) return { ...absent, fate: "deleted", copies: [] };
   // If no holder has crashed, the node may just store its values where Ringscope cannot see them.
-  const isMissing = confirmedKeys(own).has(name) && crashed.length > 0;
+  const isMissing = confirmedKeys(keyOperations).has(name) && crashed.length > 0;
   return isMissing ? { ...absent, fate: "missing", copies: crashed } : null;
 }
 
@@ -88,15 +88,21 @@ function copiesOf({ value, replicas, holders, stale, stale_values }: KeyView, is
   ];
 }
 
-function recipientsOf(value: string, own: readonly OperationView[]): number[] {
-  const write = own.findLast((one) => meaningOf(one).stores && one.value === value && one.outcome !== "failure");
+function recipientsOf(value: string, keyOperations: readonly OperationView[]): number[] {
+  const write = keyOperations.findLast(
+    (operation) => meaningOf(operation).stores && operation.value === value && operation.outcome !== "failure",
+  );
   return write?.replicas.length ? [...new Set([...write.replicas, ...write.answers.map(({ peer }) => peer)])] : [];
 }
 
 /** Return a copy for each crashed peer that confirmed the last write, or has served the key since then. */
-function crashedHolders(own: readonly OperationView[], write: OperationView | undefined, shown: Snapshot): Copy[] {
+function crashedHolders(
+  keyOperations: readonly OperationView[],
+  write: OperationView | undefined,
+  shown: Snapshot,
+): Copy[] {
   if (!write || !meaningOf(write).stores) return [];
-  const answers = own.filter(({ started }) => started >= write.started).flatMap(({ answers }) => answers);
+  const answers = keyOperations.filter(({ started }) => started >= write.started).flatMap(({ answers }) => answers);
   const holders = new Set(answers.flatMap(({ peer, ok }) => (ok ? peer : [])));
   return [...holders]
     .filter((peer) => shown.peers[peer - 1]?.state === "failed")

@@ -79,56 +79,58 @@ const LIST_PROPERTIES = ["agreement", "completeness", "accuracy"];
 export function headlines(input: HeadlineInput): Headline[] {
   const now = input.shown.tick - 1;
   const rows = new Map(propertiesAt(input.properties, input.shown.tick).map((row) => [row.name, row]));
-  const wrong = (name: string) => (rows.get(name)?.standing === "violated" ? rows.get(name)! : null);
+  const violatedRow = (name: string) => (rows.get(name)?.standing === "violated" ? rows.get(name)! : null);
   const isExpected = ({ transaction }: OperationView) => input.expected?.has(transaction);
-  const expected = unanswered(input.operations.filter(isExpected)).map((one): Headline => ({
-    ...one,
-    text: `${one.text} The course's test expects that.`,
+  const expected = describeUnanswered(input.operations.filter(isExpected)).map((headline): Headline => ({
+    ...headline,
+    text: `${headline.text} The course's test expects that.`,
     tone: "plain",
   }));
   const moreTime = rows.get("progress")?.moreTime;
   const clients = [
-    ...contradiction(wrong("consistency")),
-    ...unanswered(input.operations.filter((one) => !isExpected(one))).map((one) =>
-      moreTime ? { ...one, text: `${one.text} ${moreTime}` } : one,
+    ...describeContradiction(violatedRow("consistency")),
+    ...describeUnanswered(input.operations.filter((operation) => !isExpected(operation))).map((headline) =>
+      moreTime ? { ...headline, text: `${headline.text} ${moreTime}` } : headline,
     ),
   ];
-  const isNews = ({ tick }: Headline) => now - tick! <= RECENT_TICKS;
-  const roles = rolesOf(input);
+  const isRecent = ({ tick }: Headline) => now - tick! <= RECENT_TICKS;
+  const roles = describeRoles(input);
   // If the store is waiting for peers, that explains its timeouts and seemingly lost keys, so it comes first.
-  const wait = awaited(
+  const wait = describeAwaitedPeers(
     rows.get("progress"),
     [...rows.values()].some(({ standing }) => standing === "violated"),
   );
-  const falseRemovals = takenForDead(wrong("accuracy"));
+  const falseRemovals = describeFalseRemoval(violatedRow("accuracy"));
   // A log may omit answers, so its clients are never reported as waiting.
-  const waits = input.shown.unknown.length ? [] : waiting(input, now, input.node ? NODE_WAITING_TICKS : WAITING_TICKS);
-  const copies = missingCopies(input);
+  const waits = input.shown.unknown.length
+    ? []
+    : describeWaitingClients(input, now, input.node ? NODE_WAITING_TICKS : WAITING_TICKS);
+  const copies = describeMissingCopies(input);
   const found = [
-    ...errors(input.marks, now),
-    ...falseInvariant(wrong("invariant")),
-    ...missingWrite(rows.get("durability")),
+    ...describeErrors(input.marks, now),
+    ...describeFalseInvariant(violatedRow("invariant")),
+    ...describeMissingWrite(rows.get("durability")),
     ...waits,
-    ...clients.filter(isNews),
-    ...split(input.shown, rows.get("agreement"), LIST_PROPERTIES.some(wrong)),
-    ...falseRemovals.filter(isNews),
+    ...clients.filter(isRecent),
+    ...describeSplit(input.shown, rows.get("agreement"), LIST_PROPERTIES.some(violatedRow)),
+    ...falseRemovals.filter(isRecent),
     ...(roles?.tone === "doubtful" ? [roles] : []),
-    ...expected.filter(isNews),
-    ...down(input.shown.peers, whatWaits(input, wait.length > 0)),
+    ...expected.filter(isRecent),
+    ...describeCrashed(input.shown.peers, nameStalledSubject(input, wait.length > 0)),
     ...input.shown.faults
       .toSorted((a, b) => cutsLinks(b) - cutsLinks(a))
       .map(({ says, since }): Headline => ({ text: sentence(says), tone: "doubtful", tick: since })),
     ...copies,
-    ...joining(input.shown.peers),
+    ...describeJoining(input.shown.peers),
   ];
-  const calm = roles?.tone === "good" ? ` ${roles.text}` : "";
+  const rolesText = roles?.tone === "good" ? ` ${roles.text}` : "";
   // An old wrong answer stays important, but an old timeout goes last so that it does not hide newer events.
-  const old = clients.filter((one) => !isNews(one));
-  const timeouts = [...old.filter(({ why }) => why), ...expected.filter((one) => !isNews(one))];
+  const old = clients.filter((headline) => !isRecent(headline));
+  const timeouts = [...old.filter(({ why }) => why), ...expected.filter((headline) => !isRecent(headline))];
   const before = [
     ...old.filter(({ why }) => !why),
-    ...falseRemovals.filter((one) => !isNews(one)),
-    ...removed(input, calm),
+    ...falseRemovals.filter((headline) => !isRecent(headline)),
+    ...describeRemoved(input, rolesText),
     ...timeouts,
   ];
   // A violated property only counts as reported if its headline is "bad".
@@ -152,12 +154,12 @@ export function headlines(input: HeadlineInput): Headline[] {
     ...[...found, ...rest].sort((a, b) => Number(b.tone === "bad") - Number(a.tone === "bad")),
     ...before,
   ];
-  if (!all.length) return [allWell(input, [...rows.values()], calm)];
+  if (!all.length) return [describeAllWell(input, [...rows.values()], rolesText)];
   if (!input.isMembershipTest) return all;
   const ofStore = new Set([...waits, ...clients, ...copies]);
   const isNote = (line: Headline) => line.tone !== "bad" && (ofStore.has(line) || Boolean(line.key));
   const leading = all.filter((line) => !isNote(line));
-  return [...(leading.length ? leading : [allListed(input)]), ...all.filter(isNote)];
+  return [...(leading.length ? leading : [describeAllListed(input)]), ...all.filter(isNote)];
 }
 
 /** Return 1 for a fault that cuts links and 0 otherwise, so that these more serious faults can be sorted first. */
@@ -165,13 +167,17 @@ const cutsLinks = ({ does }: FaultView): number => Number(does === "cuts");
 const sentence = (text: string): string => `${capitalize(text)}.`;
 
 /** Return the start of a sentence about some peers, such as "Peer 3 is" or "Peers 3 and 5 are". */
-const named = (peers: readonly PeerView[]): string => {
+const peersAre = (peers: readonly PeerView[]): string => {
   const numbers = peers.map(({ peer }) => peer);
   if (numbers.length === 1) return `Peer ${numbers[0]} is`;
   return numbers.length > 5 ? `${numbers.length} peers are` : `Peers ${joinWords(numbers)} are`;
 };
 
-function allWell({ shown, node, lacking }: HeadlineInput, rows: readonly PropertyRow[], roles: string): Headline {
+function describeAllWell(
+  { shown, node, lacking }: HeadlineInput,
+  rows: readonly PropertyRow[],
+  roles: string,
+): Headline {
   const has = conceptsOf(node);
   const members = shown.peers.filter(({ state }) => state === "member").length;
   const size =
@@ -189,19 +195,19 @@ function allWell({ shown, node, lacking }: HeadlineInput, rows: readonly Propert
 // --- users' nodes ---
 
 /** Report the node's first few exceptions. The oldest comes first, because it may have caused the others. */
-const errors = (marks: readonly Mark[], now: number): Headline[] =>
+const describeErrors = (marks: readonly Mark[], now: number): Headline[] =>
   marks
     .filter(({ lane, tick }) => lane === "error" && tick <= now)
     .slice(0, MAX_LISTED)
     .map(({ text, brief, tick, peer }) => ({ text, brief, tone: "bad", tick, peer, covers: ["code"] }));
 
-const falseInvariant = (row: PropertyRow | null): Headline[] =>
+const describeFalseInvariant = (row: PropertyRow | null): Headline[] =>
   row
     ? [{ text: row.text, tone: "bad", tick: row.changedAt - 1, covers: ["invariant"], why: whyViolated("invariant") }]
     : [];
 
 /** Report which peers are leaders. If the node elects none, report how many peers have each role. */
-function rolesOf({ shown, role }: HeadlineInput): Headline | null {
+function describeRoles({ shown, role }: HeadlineInput): Headline | null {
   const leaders = leadersOf(shown, role);
   if (!leaders) {
     const counts = (role ? peersByValue(shown, role) : []).map(([word, peers]) => `${peers.length} ${word}`);
@@ -217,7 +223,7 @@ function rolesOf({ shown, role }: HeadlineInput): Headline | null {
 // --- the store ---
 
 /** Report a write that is lost, or that only crashed peers hold. */
-function missingWrite(durability: PropertyRow | undefined): Headline[] {
+function describeMissingWrite(durability: PropertyRow | undefined): Headline[] {
   if (durability?.standing !== "violated" && !durability?.cures.length) return [];
   const { text, brief, cures, changedAt, key } = durability;
   const about = { tick: changedAt - 1, key, covers: ["durability"] };
@@ -225,7 +231,7 @@ function missingWrite(durability: PropertyRow | undefined): Headline[] {
 }
 
 /** Report the peers that the store is waiting for, if any. */
-function awaited(progress: PropertyRow | undefined, isBad: boolean): Headline[] {
+function describeAwaitedPeers(progress: PropertyRow | undefined, isBad: boolean): Headline[] {
   if (!progress?.cures.length) return [];
   const { text, brief, cures, standing } = progress;
   return [
@@ -238,7 +244,7 @@ function awaited(progress: PropertyRow | undefined, isBad: boolean): Headline[] 
   ];
 }
 
-function contradiction(consistency: PropertyRow | null): Headline[] {
+function describeContradiction(consistency: PropertyRow | null): Headline[] {
   if (!consistency) return [];
   const { changedAt, key } = consistency;
   return [
@@ -253,42 +259,42 @@ function contradiction(consistency: PropertyRow | null): Headline[] {
 }
 
 /** Return an operation's crashed replicas if the remaining replicas are too few for a quorum, and otherwise []. */
-function lackedReplicas({ replicas, quorum }: OperationView, peers: readonly PeerView[]): PeerView[] {
-  const crashed = replicas.flatMap((one) => (peers[one - 1]?.state === "failed" ? [peers[one - 1]!] : []));
+function findBlockingReplicas({ replicas, quorum }: OperationView, peers: readonly PeerView[]): PeerView[] {
+  const crashed = replicas.flatMap((replica) => (peers[replica - 1]?.state === "failed" ? [peers[replica - 1]!] : []));
   return replicas.length - crashed.length < quorum ? crashed.sort((a, b) => a.peer - b.peer) : [];
 }
 
 /** Return a key that cannot reach a quorum until its crashed replicas are removed, if there is such a key. */
-function stalledKey({ shown: { peers }, operations }: HeadlineInput): string | undefined {
+function findStalledKey({ shown: { peers }, operations }: HeadlineInput): string | undefined {
   if (!peers.some(({ state, known_by }) => state === "failed" && known_by)) return undefined;
   // An operation's replicas are still the key's replicas if no peer has started and none was removed since then.
   const lastStart = Math.max(...peers.filter(isUp).map(({ since }) => since));
-  return operations.findLast((one) => {
-    const lacked = one.started > lastStart ? lackedReplicas(one, peers) : [];
-    return lacked.length > 0 && lacked.every(({ known_by }) => known_by);
+  return operations.findLast((operation) => {
+    const blocking = operation.started > lastStart ? findBlockingReplicas(operation, peers) : [];
+    return blocking.length > 0 && blocking.every(({ known_by }) => known_by);
   })?.key;
 }
 
-function waiting({ shown, operations }: HeadlineInput, now: number, usual: number): Headline[] {
-  const open = operations.filter(({ ended, started }) => ended === null && now - started > usual);
+function describeWaitingClients({ shown, operations }: HeadlineInput, now: number, usualTicks: number): Headline[] {
+  const open = operations.filter(({ ended, started }) => ended === null && now - started > usualTicks);
   if (!open.length) return [];
   const [first] = open as [OperationView];
   const { key, started } = first;
   const subject = open.length > 1 ? `${open.length} clients wait, the first for` : "A client has waited";
-  const lacked = lackedReplicas(first, shown.peers);
-  const cause = lacked.length ? ` ${named(lacked)} down.` : "";
+  const blocking = findBlockingReplicas(first, shown.peers);
+  const cause = blocking.length ? ` ${peersAre(blocking)} down.` : "";
   return [
     { text: `${subject} ${now - started} ticks to ${requestOf(first)}.${cause}`, tone: "doubtful", tick: started, key },
   ];
 }
 
 /** Report the most recent operation that ended without an answer, if any. */
-function unanswered(operations: readonly OperationView[]): Headline[] {
-  const some = operations.filter(isUnanswered);
-  const last = some.toSorted((a, b) => a.ended! - b.ended!).at(-1);
+function describeUnanswered(operations: readonly OperationView[]): Headline[] {
+  const withoutAnswer = operations.filter(isUnanswered);
+  const last = withoutAnswer.toSorted((a, b) => a.ended! - b.ended!).at(-1);
   if (!last) return [];
   const { kind, key, ended, transaction, request } = last;
-  const more = some.length > 1 ? `, the last of ${some.length} without an answer` : "";
+  const more = withoutAnswer.length > 1 ? `, the last of ${withoutAnswer.length} without an answer` : "";
   return [
     {
       text: `The ${request ? `request “${request}”` : `${kind} of ${key}`} ${OUTCOME_WORDS[endingOf(last)].past} at tick ${ended}${more}.`,
@@ -301,7 +307,7 @@ function unanswered(operations: readonly OperationView[]): Headline[] {
 }
 
 /** Report how many keys lack their newest version on some of their replicas. */
-function missingCopies({ shown, keys }: HeadlineInput): Headline[] {
+function describeMissingCopies({ shown, keys }: HeadlineInput): Headline[] {
   if (shown.unknown.includes("keys")) return [];
   const lacking = keys.filter(({ replicas, holders }) => replicas.some((peer) => !holders.includes(peer)));
   if (!lacking.length) return [];
@@ -312,40 +318,41 @@ function missingCopies({ shown, keys }: HeadlineInput): Headline[] {
 // --- membership ---
 
 /** Return the first headline for a membership test whose only problems concern keys. */
-function allListed({ shown }: HeadlineInput): Headline {
+function describeAllListed({ shown }: HeadlineInput): Headline {
   const members = shown.peers.filter(({ state }) => state === "member").length;
   return { text: `${plural(members, "member")}; no peer is down.`, tone: "plain" };
 }
 
 /** Report if the live members have split into groups, each of which lists only its own members. */
-function split(shown: Snapshot, agreement: PropertyRow | undefined, isViolation: boolean): Headline[] {
+function describeSplit(shown: Snapshot, agreement: PropertyRow | undefined, isViolation: boolean): Headline[] {
   if (!agreement || agreement.standing === "holds" || agreement.isUntested || shown.ages === null || blockOf(shown) > 1)
     return [];
   const members = shown.peers.flatMap(({ peer, state }) => (state === "member" ? [peer] : []));
   const sides = new Map<string, number[]>();
-  for (const one of members) {
-    const listed = members.filter((other) => other === one || ageOf(shown, one, other) !== NOT_LISTED).join();
-    sides.set(listed, [...(sides.get(listed) ?? []), one]);
+  for (const member of members) {
+    const listed = members.filter((other) => other === member || ageOf(shown, member, other) !== NOT_LISTED).join();
+    sides.set(listed, [...(sides.get(listed) ?? []), member]);
   }
   if (sides.size < 2 || [...sides].some(([listed, side]) => listed !== side.join())) return [];
   // In a large group the heartbeat ages may be a second old, so we confirm the split with the current `known_by`.
   const leaving = shown.peers.filter(({ state }) => state === "leaving").length;
-  const isKnownBeyond = (side: number[]) => side.some((one) => shown.peers[one - 1]!.known_by >= side.length + leaving);
+  const isKnownBeyond = (side: number[]) =>
+    side.some((peer) => shown.peers[peer - 1]!.known_by >= side.length + leaving);
   if ([...sides.values()].some(isKnownBeyond)) return [];
-  const [one, other] = [...sides.values()] as [number[], number[]];
+  const [firstSide, other] = [...sides.values()] as [number[], number[]];
   return [
     {
       text: `Split into groups of ${joinWords([...sides.values()].map((side) => side.length))}; each lists only itself.`,
       tone: isViolation ? "bad" : "doubtful",
       tick: agreement.changedAt - 1,
-      why: `removed=${other[0]}&by=${one[0]}&tick=${shown.tick}`,
+      why: `removed=${other[0]}&by=${firstSide[0]}&tick=${shown.tick}`,
       covers: LIST_PROPERTIES,
     },
   ];
 }
 
 /** Report that a live peer was removed. The sentence is in the past tense, so it stays true afterwards. */
-function takenForDead(accuracy: PropertyRow | null): Headline[] {
+function describeFalseRemoval(accuracy: PropertyRow | null): Headline[] {
   if (accuracy?.kind !== "removed-alive") return [];
   const [[by, peer], tick] = [accuracy.peers, accuracy.changedAt - 1];
   const text = `Peer ${by} took peer ${peer} for dead at tick ${tick}, although it was alive.`;
@@ -353,45 +360,54 @@ function takenForDead(accuracy: PropertyRow | null): Headline[] {
 }
 
 /** Return "The test" or "The key …" if that is waiting for crashed peers to be removed, and otherwise undefined. */
-function whatWaits(input: HeadlineInput, isStoreWaiting: boolean): string | undefined {
+function nameStalledSubject(input: HeadlineInput, isStoreWaiting: boolean): string | undefined {
   if (input.isMembershipTest) return "The test";
-  const key = isStoreWaiting ? undefined : stalledKey(input);
+  const key = isStoreWaiting ? undefined : findStalledKey(input);
   return key && `The key ${key}`;
 }
 
 /** Report crashed peers that live members still list. `stalled` names the test or key that waits for their removal. */
-function down(peers: readonly PeerView[], stalled: string | undefined): Headline[] {
-  const some = peers.filter(({ state, known_by }) => state === "failed" && known_by > 0);
-  if (!some.length) return [];
-  const members = others(some[0]!, peers);
-  const aware = some.map(({ known_by, suspected_by }) => members - known_by + suspected_by);
-  const part = some.length > 1 ? "some have noticed" : `${aware[0]} of ${members} have noticed`;
+function describeCrashed(peers: readonly PeerView[], stalled: string | undefined): Headline[] {
+  const crashed = peers.filter(({ state, known_by }) => state === "failed" && known_by > 0);
+  if (!crashed.length) return [];
+  const members = others(crashed[0]!, peers);
+  const aware = crashed.map(({ known_by, suspected_by }) => members - known_by + suspected_by);
+  const part = crashed.length > 1 ? "some have noticed" : `${aware[0]} of ${members} have noticed`;
   const noticed =
     Math.max(...aware) <= 0 ? "no peer has noticed" : Math.min(...aware) >= members ? "all have noticed" : part;
-  const tick = Math.max(...some.map(({ since }) => since));
-  const waits = stalled ? ` ${stalled} waits until ${some.length > 1 ? "they are" : "it is"} removed.` : "";
+  const tick = Math.max(...crashed.map(({ since }) => since));
+  const waits = stalled ? ` ${stalled} waits until ${crashed.length > 1 ? "they are" : "it is"} removed.` : "";
   return [
-    { text: `${named(some)} down; ${noticed}.${waits}`, tone: "doubtful", tick, covers: ["completeness", "agreement"] },
+    {
+      text: `${peersAre(crashed)} down; ${noticed}.${waits}`,
+      tone: "doubtful",
+      tick,
+      covers: ["completeness", "agreement"],
+    },
   ];
 }
 
 /** Report crashed peers that no live member lists any more. The text `roles` is appended to the headline. */
-function removed({ shown: { peers }, node }: HeadlineInput, roles: string): Headline[] {
-  const some = peers.filter(({ state, known_by }) => state === "failed" && !known_by);
+function describeRemoved({ shown: { peers }, node }: HeadlineInput, roles: string): Headline[] {
+  const crashed = peers.filter(({ state, known_by }) => state === "failed" && !known_by);
   const unlisted =
-    conceptsOf(node).lists && peers.some(isUp) ? `; all others have removed ${some.length === 1 ? "it" : "them"}` : "";
-  return some.length && (node || unlisted)
+    conceptsOf(node).lists && peers.some(isUp)
+      ? `; all others have removed ${crashed.length === 1 ? "it" : "them"}`
+      : "";
+  return crashed.length && (node || unlisted)
     ? [
         {
-          text: `${named(some)} down${unlisted}.${roles}`,
+          text: `${peersAre(crashed)} down${unlisted}.${roles}`,
           tone: "plain",
-          tick: Math.max(...some.map(({ since }) => since)),
+          tick: Math.max(...crashed.map(({ since }) => since)),
         },
       ]
     : [];
 }
 
-function joining(peers: readonly PeerView[]): Headline[] {
-  const some = peers.filter(({ state }) => state === "joining");
-  return some.length ? [{ text: `${named(some)} joining.`, tone: "plain", covers: ["completeness", "agreement"] }] : [];
+function describeJoining(peers: readonly PeerView[]): Headline[] {
+  const joiners = peers.filter(({ state }) => state === "joining");
+  return joiners.length
+    ? [{ text: `${peersAre(joiners)} joining.`, tone: "plain", covers: ["completeness", "agreement"] }]
+    : [];
 }

@@ -118,7 +118,7 @@ export function asOf(operation: OperationView, tick: number): OperationView {
 
 /** Return the operations that had started by snapshot `tick`, each as it was at that snapshot. */
 export function operationsAt(all: readonly OperationView[], tick: number): OperationView[] {
-  return all.filter((operation) => operation.started < tick).map((op) => asOf(op, tick));
+  return all.filter((operation) => operation.started < tick).map((operation) => asOf(operation, tick));
 }
 
 /** Return the keys that a client has stored successfully, and that no client has tried to delete since. */
@@ -176,9 +176,9 @@ const countVotes = (operation: OperationView, ...wanted: Vote[]): number =>
  * That is the case if a quorum answered but the answers did not arrive, or if the log omits the answers.
  */
 export function votesMislead(operation: OperationView): boolean {
-  const heard = countVotes(operation, "yes", "no");
+  const answerCount = countVotes(operation, "yes", "no");
   if (operation.outcome !== "timeout") return false;
-  return heard ? heard >= operation.quorum : meaningOf(operation).writes && !operation.replies;
+  return answerCount ? answerCount >= operation.quorum : meaningOf(operation).writes && !operation.replies;
 }
 
 const VOTE_TEXTS: Readonly<Record<Vote, string>> = {
@@ -203,16 +203,16 @@ export function failureReason(operation: OperationView): string {
   const { outcome, quorum, replicas } = operation;
   if (outcome === "lost") return OUTCOME_WORDS.lost.because;
   const [yes, no] = [countVotes(operation, "yes"), countVotes(operation, "no")];
-  const heard = yes + no + countVotes(operation, "replied");
+  const answerCount = yes + no + countVotes(operation, "replied");
   // The quorum of a user's node is not known.
   if (!quorum) {
     if (no && (outcome === "failure" || !yes)) return `${no} of ${replicas.length} refused it`;
     if (yes) return `${yes} of ${replicas.length} ${voteAction(operation)}`;
-    return heard ? `${heard} of ${replicas.length} answered` : OUTCOME_WORDS[endingOf(operation)].because;
+    return answerCount ? `${answerCount} of ${replicas.length} answered` : OUTCOME_WORDS[endingOf(operation)].because;
   }
   // A log lacks the replies to a write's query round, so some replica may have answered.
-  if (!heard && meaningOf(operation).writes && !operation.replies) return `no quorum of ${quorum}`;
-  if (heard < quorum) return `${heard || "none"} answered, ${quorum} needed`;
+  if (!answerCount && meaningOf(operation).writes && !operation.replies) return `no quorum of ${quorum}`;
+  if (answerCount < quorum) return `${answerCount || "none"} answered, ${quorum} needed`;
   if (outcome === "timeout") return yes && yes < quorum ? quorumSoFar(operation, yes) : "too few replies arrived";
   const { compares, needs_key } = meaningOf(operation);
   return compares ? "its condition was not met" : needs_key ? "there is no such key" : "the key exists already";
@@ -220,10 +220,10 @@ export function failureReason(operation: OperationView): string {
 
 /** Describe how each replica responded, such as "1 of 2 had it (quorum 2): peer 3 yes, peer 5 no answer". */
 export function describeVotes(operation: OperationView): string {
-  const cast = votes(operation);
-  const yes = cast.filter((vote) => vote === "yes").length;
-  const each = operation.replicas.map((peer, i) => `peer ${peer} ${VOTE_TEXTS[cast[i]!]}`);
-  return `${yes} of ${cast.length} ${voteAction(operation)}${operation.quorum ? ` (quorum ${operation.quorum})` : ""}: ${each.join(", ")}`;
+  const replicaVotes = votes(operation);
+  const yes = replicaVotes.filter((vote) => vote === "yes").length;
+  const each = operation.replicas.map((peer, i) => `peer ${peer} ${VOTE_TEXTS[replicaVotes[i]!]}`);
+  return `${yes} of ${replicaVotes.length} ${voteAction(operation)}${operation.quorum ? ` (quorum ${operation.quorum})` : ""}: ${each.join(", ")}`;
 }
 
 /** Return whether each search term in `words` occurs in the operation's number, request, coordinator or outcome. */
@@ -295,8 +295,8 @@ const TITLES: Readonly<Record<string, string>> = {
  */
 export function propertiesAt(changes: readonly PropertyChange[], tick: number, workloadRule?: string): PropertyRow[] {
   const hasNodes = changes[0]?.name === "code";
-  const own = workloadRule ? [["consistency", workloadRule] as const] : [];
-  return [...new Map([...PROPERTIES, ...(hasNodes ? NODE_LIVENESS : []), ...own])].flatMap(([name, rule]) => {
+  const workloadRules = workloadRule ? [["consistency", workloadRule] as const] : [];
+  return [...new Map([...PROPERTIES, ...(hasNodes ? NODE_LIVENESS : []), ...workloadRules])].flatMap(([name, rule]) => {
     const past = changes.filter((change) => change.name === name && change.tick <= tick);
     const last = past.at(-1);
     if (!last) return [];

@@ -16,7 +16,7 @@ interface LatestOptions {
 }
 
 /** If `interval` is set, every request but the first waits at least this long, so that quick changes are combined. */
-const DEBOUNCE = 120;
+const MIN_DELAY_MS = 120;
 
 export class LatestQuery<Answer> {
   /** The last answer received. Unless the option `clears` is set, it is kept while the next answer is loading. */
@@ -67,7 +67,7 @@ export class LatestQuery<Answer> {
     if (known !== undefined) this.answer = known;
     if (known !== undefined || this.wanted === null || this.timer || this.loading) return;
     const { interval = 0 } = this.options;
-    const wait = this.sentAt && interval ? Math.max(DEBOUNCE, this.sentAt + interval - performance.now()) : 0;
+    const wait = this.sentAt && interval ? Math.max(MIN_DELAY_MS, this.sentAt + interval - performance.now()) : 0;
     this.timer = setTimeout(() => void this.send(), wait);
   }
 

@@ -34,8 +34,8 @@ const ROLE_NAMES: readonly (readonly [MessageRole, string])[] = [
 /** Return [role, label] pairs for the messages of a user's `node`, or of the built-in store if `node` is null. */
 export function roleNames(node: NodeInfo | null): typeof ROLE_NAMES {
   if (!node) return ROLE_NAMES;
-  const own = ownKinds(node).map((kind, i) => [hueAt(i), kind] as const);
-  return hasTwoLayers(node) ? [...own, ["gossip", "membership"]] : own;
+  const nodeRoles = ownKinds(node).map((kind, i) => [hueAt(i), kind] as const);
+  return hasTwoLayers(node) ? [...nodeRoles, ["gossip", "membership"]] : nodeRoles;
 }
 
 /** Return whether the node's peers send membership messages as well as a separate layer of application messages. */
@@ -59,7 +59,8 @@ export function roleOf(kind: string, node: NodeInfo | null = null, isMembership 
 }
 
 /** The delivery outcomes in the `fates` of a `MessageWindow`: on its way, lost by chance, cut off, or held back. */
-const LOST = 1;
+export const IN_FLIGHT = 0;
+export const LOST = 1;
 export const CUT = 2;
 export const HELD = 3;
 

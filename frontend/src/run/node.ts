@@ -39,7 +39,7 @@ export function restrictTo(has: Concepts, snapshot: Snapshot): Snapshot {
 }
 
 /** The maximum length of an attribute's name or value beside a peer, in characters. */
-const MAX_WORD = 12;
+const MAX_WORD_LENGTH = 12;
 
 /** Return the appearances with the attributes in `names` added as labels. The first non-numeric one sets the colour. */
 export function withAttributes(
@@ -54,12 +54,18 @@ export function withAttributes(
   return looks.map((look, i) => {
     const attributes = names.flatMap((name) => {
       const value = attributeAt(shown, i + 1, name, tracks);
-      return value === undefined ? [] : (name === role ? "" : `${clip(name, MAX_WORD)} `) + clip(value, MAX_WORD);
+      return value === undefined
+        ? []
+        : (name === role ? "" : `${clip(name, MAX_WORD_LENGTH)} `) + clip(value, MAX_WORD_LENGTH);
     });
     const word = tinting && attributeAt(shown, i + 1, tinting.name);
     const index = word ? tinting.words.get(word) : undefined;
     if (index === undefined) return { ...look, attributes };
-    return { ...look, attributes, tint: { word: clip(word!, MAX_WORD), color: hueColor(index), isUsual: index === 0 } };
+    return {
+      ...look,
+      attributes,
+      tint: { word: clip(word!, MAX_WORD_LENGTH), color: hueColor(index), isUsual: index === 0 },
+    };
   });
 }
 

@@ -1,6 +1,6 @@
 /** Builds the scenario lines, without `AT <tick>`, for actions that the user can inject into a run. */
 import { type OperationKind, OPERATIONS, type PeerView, type RunInfo, type WorkloadInfo } from "../wire";
-import { isUp } from "./peers";
+import { FULL_PACE, isUp } from "./peers";
 
 export interface PeerAction {
   readonly name: string;
@@ -32,7 +32,7 @@ export function peerActions(view: PeerView, hasDisk: boolean, hasSockets = false
   return [
     { name: "Crash", line: `FAIL ${peer}` },
     ...(hasSockets ? [{ name: "Kill", line: `KILL ${peer}` }] : []),
-    pace === 1 ? { name: "Pause", line: `PAUSE ${peer}` } : { name: "Resume", line: `RESUME ${peer}` },
+    pace === FULL_PACE ? { name: "Pause", line: `PAUSE ${peer}` } : { name: "Resume", line: `RESUME ${peer}` },
     { name: "Cut off", line: `CUT BETWEEN ${peer} AND OTHERS` },
     ...(state === "member" ? [{ name: "Leave", line: `LEAVE ${peer}` }] : []),
   ];
@@ -65,11 +65,11 @@ export function exampleOf({ forms, choices }: WorkloadInfo, kind: string, key = 
 }
 
 /** Return `line` with its word at `index` replaced by `word`. If the line is too short, it is padded from `example`. */
-export function withWord(line: string, example: readonly string[], place: number, word: string): string {
+export function withWord(line: string, example: readonly string[], index: number, word: string): string {
   const words = wordsOf(line);
-  const via = words.findIndex((one) => /^via([:=]\d*)?$/i.test(one));
+  const via = words.findIndex((candidate) => /^via([:=]\d*)?$/i.test(candidate));
   const end = via < 0 ? [] : words.splice(via);
-  words.push(...example.slice(words.length, place));
-  words[place] = word;
+  words.push(...example.slice(words.length, index));
+  words[index] = word;
   return [...words, ...end].join(" ");
 }

@@ -30,6 +30,10 @@ export interface PeerAppearance {
   readonly pointers?: Readonly<Record<string, string>> | undefined;
 }
 
+/** The values of a peer's `pace` that mean that it is paused, and that it takes a turn in every tick. */
+export const PAUSED_PACE = 0;
+export const FULL_PACE = 1;
+
 export type DetectorLimits = Pick<RunInfo, "t_fail" | "t_cleanup"> & Partial<Pick<RunInfo, "node">>;
 
 /** Return a peer's address in the course's format, such as `3.0.0.0:0`. */
@@ -82,7 +86,7 @@ export function actualAppearance(
             status: "suspected",
             suspicion,
             note: [describePace(peer), suspectedBy(peer, observers)].filter(Boolean).join(", "),
-            notesStatus: peer.pace === 1,
+            notesStatus: peer.pace === FULL_PACE,
             pace: peer.pace,
           }
         : { status: "alive", suspicion: 0, note: describePace(peer), pace: peer.pace };
@@ -91,13 +95,13 @@ export function actualAppearance(
 
 /** Return a label for a paused or slowed peer, or "" if the peer takes a turn in every tick. */
 export function describePace({ pace }: PeerView): string {
-  if (pace === 1) return "";
-  return pace === 0 ? "paused" : `slow, ${fraction(pace)} pace`;
+  if (pace === FULL_PACE) return "";
+  return pace === PAUSED_PACE ? "paused" : `slow, ${formatOneOver(pace)} pace`;
 }
 
 const FRACTIONS: Readonly<Record<number, string>> = { 2: "½", 3: "⅓", 4: "¼", 5: "⅕", 6: "⅙", 8: "⅛" };
 
-const fraction = (parts: number): string => FRACTIONS[parts] ?? `1/${parts}`;
+const formatOneOver = (parts: number): string => FRACTIONS[parts] ?? `1/${parts}`;
 
 const suspectedBy = (peer: PeerView, observers: number): string => `suspected by ${peer.suspected_by}/${observers}`;
 

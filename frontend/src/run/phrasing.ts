@@ -13,12 +13,13 @@ import {
 import { endingOf, meaningOf } from "./operations";
 import { NOT_LISTED } from "../wire";
 import { confirmedKeys } from "./history";
+import { CUT, HELD, LOST } from "./messages";
 import { conceptsOf } from "./node";
-import { address, type DetectorLimits, others } from "./peers";
+import { address, type DetectorLimits, FULL_PACE, others, PAUSED_PACE } from "./peers";
 
 /** Return a count with its noun, such as "1 peer" or "1,200 peers". */
-export const plural = (n: number, one: string, many = `${one}s`): string =>
-  `${n.toLocaleString("en")} ${n === 1 ? one : many}`;
+export const plural = (n: number, singular: string, many = `${singular}s`): string =>
+  `${n.toLocaleString("en")} ${n === 1 ? singular : many}`;
 
 /** Join items as in "1, 2 and 3". `last` is the word before the last item. */
 export const joinWords = (items: readonly (string | number)[], last = "and"): string =>
@@ -95,8 +96,10 @@ export function describePeer(
 }
 
 function paceSentence(pace: number): string {
-  if (pace === 1) return "";
-  return pace === 0 ? " Paused: it takes no turns, and its messages wait." : ` Slow: one turn every ${pace} ticks.`;
+  if (pace === FULL_PACE) return "";
+  return pace === PAUSED_PACE
+    ? " Paused: it takes no turns, and its messages wait."
+    : ` Slow: one turn every ${pace} ticks.`;
 }
 
 /** Explain why `observer` trusts, suspects or removes `member`, whose last heartbeat is `age` ticks old. */
@@ -169,13 +172,16 @@ export function describeAbsence(name: string, shown: Snapshot, operations: reado
   if (shown.unknown.includes("keys")) return `No peer had confirmed it ${at}.`;
   if (confirmedKeys(operations).has(name))
     return `Missing: ${at} no running peer has a copy, although its storage was confirmed to a client.`;
-  const deleted = operations.some((one) => one.key === name && meaningOf(one).deletes && one.outcome === "success");
+  const deleted = operations.some(
+    (operation) => operation.key === name && meaningOf(operation).deletes && operation.outcome === "success",
+  );
   return deleted ? `Deleted: ${at} no running peer has a copy.` : `Not stored ${at}.`;
 }
 
 /** Describe a message by its kind, its addresses and its delivery outcome (`fate`), such as `LOST`. */
 export function describeMessage(kind: string, source: number, target: number, fate: number): string {
-  const end = ["", ", lost", ", cut", ", held back on its way"][fate] ?? "";
+  const endings: Record<number, string> = { [LOST]: ", lost", [CUT]: ", cut", [HELD]: ", held back on its way" };
+  const end = endings[fate] ?? "";
   return `${kind}: ${address(source)} → ${address(target)}${end}`;
 }
 
@@ -192,9 +198,9 @@ export function announce(marks: readonly Mark[]): string {
   const relevant = marks.filter((mark) => mark.lane !== "peer");
   if (!relevant.length) return "";
   if (relevant.length <= 3) return relevant.map((mark) => `Tick ${mark.tick}: ${mark.text}`).join(" ");
-  const count = (lane: Mark["lane"], one: string, many?: string) => {
+  const count = (lane: Mark["lane"], singular: string, many?: string) => {
     const n = relevant.filter((mark) => mark.lane === lane).length;
-    return n ? [plural(n, one, many)] : [];
+    return n ? [plural(n, singular, many)] : [];
   };
   const parts = [
     ...count("failure", "crash", "crashes"),

@@ -15,7 +15,7 @@ export interface Judged {
 /** Return the transaction numbers of the failed operations that a check expects to fail. */
 export function expectedFailures(operations: readonly OperationView[], grade: RunGrade | null): Set<number> {
   const wanted = new Set(checksOf(grade).flatMap(({ expected_failures }) => expected_failures));
-  const failed = operations.filter((one) => wanted.has(one.transaction) && hasFailed(one));
+  const failed = operations.filter((operation) => wanted.has(operation.transaction) && hasFailed(operation));
   return new Set(failed.map(({ transaction }) => transaction));
 }
 
@@ -73,7 +73,10 @@ export function failureSince(
   );
   if (!ticks.length) return null;
   const tick = Math.min(...ticks);
-  return operations.find((one) => hasFailed(one) && one.started <= tick && tick <= one.ended!)?.ended ?? tick;
+  return (
+    operations.find((operation) => hasFailed(operation) && operation.started <= tick && tick <= operation.ended!)
+      ?.ended ?? tick
+  );
 }
 
 /** Return a headline about the failed checks, or null if there are none. With `isAhead`, it says "will fail". */
@@ -94,44 +97,52 @@ export function failedChecks(grade: RunGrade | null, isAhead = false): Headline 
 }
 
 /** Return a headline saying that all checks have passed, or null if they have not. `subject` names the tested code. */
-export function passedChecks(grade: RunGrade | null, whose = ""): Headline | null {
+export function passedChecks(grade: RunGrade | null, subject = ""): Headline | null {
   const score = scoreOf(grade);
   if (!score || score.won < score.max) return null;
-  const passed = whose ? `${whose} has passed all checks` : "All checks have passed";
+  const passed = subject ? `${subject} has passed all checks` : "All checks have passed";
   return { text: `${passed}: ${score.won} of ${score.max} points.`, tone: "good" };
 }
 
 /** Return the start of a clause about properties, such as "accuracy was" or "3 guarantees were". */
-function were(some: readonly PropertyRow[]): string {
-  const names = some.length > 2 ? `${some.length} guarantees` : joinWords(some.map(({ name }) => name));
-  return `${names} ${some.length > 1 ? "were" : "was"}`;
+function propertiesWere(rows: readonly PropertyRow[]): string {
+  const names = rows.length > 2 ? `${rows.length} guarantees` : joinWords(rows.map(({ name }) => name));
+  return `${names} ${rows.length > 1 ? "were" : "was"}`;
 }
 
-function violation(violated: readonly PropertyRow[]): Headline | null {
+function describeViolations(violated: readonly PropertyRow[]): Headline | null {
   if (!violated.length) return null;
   // Prefer a violation that concerns a key, because clients notice a wrong answer or a lost key.
   const { changedAt, key, name, standing } = violated.find(({ key }) => key !== null) ?? violated[0]!;
-  const asks = standing === "violated" && name !== "code" ? { why: whyViolated(name) } : {};
-  return { text: `${were(violated)} violated`, tone: "bad", tick: changedAt - 1, key, covers: [name], ...asks };
+  const question = standing === "violated" && name !== "code" ? { why: whyViolated(name) } : {};
+  return {
+    text: `${propertiesWere(violated)} violated`,
+    tone: "bad",
+    tick: changedAt - 1,
+    key,
+    covers: [name],
+    ...question,
+  };
 }
 
 /** Return a clause about properties that are undecided, or required but unchecked. Returns null if there are none. */
-function doubt({ lacking_evidence }: RunGrade, rows: readonly PropertyRow[]): Headline | null {
+function describeUndecided({ lacking_evidence }: RunGrade, rows: readonly PropertyRow[]): Headline | null {
   const [open, lacking] = [rows.filter(isUndecided), rows.filter(({ name }) => lacking_evidence.includes(name))];
   const outside = open.find(({ name }) => name === "assumptions");
   if (outside) return { text: "the run left the node's assumptions", tone: "doubtful", tick: outside.changedAt - 1 };
-  if (open.length) return { text: `${were(open)} still open`, tone: "doubtful", tick: open[0]!.changedAt - 1 };
-  return lacking.length ? { text: `${were(lacking)} not checked`, tone: "doubtful" } : null;
+  if (open.length)
+    return { text: `${propertiesWere(open)} still open`, tone: "doubtful", tick: open[0]!.changedAt - 1 };
+  return lacking.length ? { text: `${propertiesWere(lacking)} not checked`, tone: "doubtful" } : null;
 }
 
 /** Return a clause about the most serious flaw in a run that has passed, or null if it has no flaws. */
-function blemish(
+function describeWorstFlaw(
   grade: RunGrade,
   operations: readonly OperationView[],
   { expected }: Judged,
   rows: readonly PropertyRow[],
 ): Headline | null {
-  const recovered = violation(rows.filter(({ before }) => before));
+  const recovered = describeViolations(rows.filter(({ before }) => before));
   if (recovered) return { ...recovered, text: `${recovered.text} for a while`, tone: "doubtful" };
   // A membership test crashes coordinators in the middle of operations, so a lost operation is not the code's fault.
   const settled = ["success", "failure", ...(grade.mp1.checks.length ? ["lost"] : [])];
@@ -147,14 +158,18 @@ function blemish(
       why: `operation=${first.transaction}`,
     };
   const hasMissed = rows.some(({ name, isUntested }) => name === "faults" && isUntested);
-  return doubt(grade, rows) ?? (hasMissed ? { text: "a line had no effect", tone: "doubtful" } : neverAtStake(rows));
+  return (
+    describeUndecided(grade, rows) ??
+    (hasMissed ? { text: "a line had no effect", tone: "doubtful" } : describeUnexercised(rows))
+  );
 }
 
 /** Return a clause about invariants that only read values that never changed, or null if there are none. */
-function neverAtStake(rows: readonly PropertyRow[]): Headline | null {
-  const claims = rows.flatMap(({ unchanged }) => unchanged);
-  if (!claims.length) return null;
-  const which = claims.length > 1 ? `${claims.length} invariants were` : `“${claims[0]!.replace(/\.$/, "")}” was`;
+function describeUnexercised(rows: readonly PropertyRow[]): Headline | null {
+  const invariants = rows.flatMap(({ unchanged }) => unchanged);
+  if (!invariants.length) return null;
+  const which =
+    invariants.length > 1 ? `${invariants.length} invariants were` : `“${invariants[0]!.replace(/\.$/, "")}” was`;
   return { text: `${which} never at stake`, tone: "doubtful" };
 }
 
@@ -168,36 +183,36 @@ export function verdictOf(
   operations: readonly OperationView[],
   judged: Judged,
   rows: readonly PropertyRow[],
-  whose = "",
+  subject = "",
 ): Headline {
   if (!grade?.final) return { text: "Finished. The grade is on its way.", tone: "plain" };
-  const did = (words: string) => (whose ? `${whose} ${words}` : capitalize(words));
+  const withSubject = (words: string) => (subject ? `${subject} ${words}` : capitalize(words));
   const [score, failed] = [scoreOf(grade), failedChecks(grade)];
   const points = score && `${score.won} of ${score.max} points`;
   const count = checksOf(grade).filter(({ passed }) => passed === false).length;
-  if (failed) return { ...failed, text: did(`failed ${plural(count, "check")}: ${points}.`) };
+  if (failed) return { ...failed, text: withSubject(`failed ${plural(count, "check")}: ${points}.`) };
   // The replay of a log has only its points.
-  if (!grade.verdict) return { text: did(points ? `passed: ${points}.` : "finished."), tone: "good" };
+  if (!grade.verdict) return { text: withSubject(points ? `passed: ${points}.` : "finished."), tone: "good" };
 
   const { outcome, check } = grade.verdict;
-  const word = outcome === "undecided" && whose ? "is undecided" : outcome;
-  const violated = violation(rows.filter(({ standing }) => standing === "violated"));
+  const word = outcome === "undecided" && subject ? "is undecided" : outcome;
+  const violated = describeViolations(rows.filter(({ standing }) => standing === "violated"));
   const reasons: Record<RunVerdict["outcome"], Headline | null> = {
     failed: violated ?? { text: `the check “${check?.title}” has failed`, tone: "bad" },
-    undecided: doubt(grade, rows) ?? { text: `the check “${check?.title}” is open`, tone: "doubtful" },
-    passed: violated ?? blemish(grade, operations, judged, rows),
+    undecided: describeUndecided(grade, rows) ?? { text: `the check “${check?.title}” is open`, tone: "doubtful" },
+    passed: violated ?? describeWorstFlaw(grade, operations, judged, rows),
   };
   const worst = reasons[outcome];
   if (worst) {
-    const link = points ? `: ${points}, but` : outcome === "passed" ? ", but" : ":";
-    return { ...worst, text: did(`${word}${link} ${worst.text}.`) };
+    const connector = points ? `: ${points}, but` : outcome === "passed" ? ", but" : ":";
+    return { ...worst, text: withSubject(`${word}${connector} ${worst.text}.`) };
   }
   const held = rows.filter(({ standing }) => standing === "holds").length;
   const guarantees =
     held === rows.length
       ? "all guarantees held"
       : `${plural(held, "guarantee")} held, ${rows.length - held} not checked`;
-  return { text: did(`passed: ${points ?? guarantees}.`), tone: "good" };
+  return { text: withSubject(`passed: ${points ?? guarantees}.`), tone: "good" };
 }
 
 /**
@@ -210,7 +225,7 @@ export function withVerdict(verdict: Headline | null, lines: readonly Headline[]
   const isMistake = ({ covers, cures }: Headline) =>
     cures ? !covers?.includes("durability") : covers?.some((name) => name === "code" || name === "invariant");
   const rest = lines.filter(
-    (one) => !isMistake(one) && one.tone !== "good" && (one.why === undefined || one.why !== verdict.why),
+    (line) => !isMistake(line) && line.tone !== "good" && (line.why === undefined || line.why !== verdict.why),
   );
   return [...lines.filter(isMistake), verdict, ...rest];
 }

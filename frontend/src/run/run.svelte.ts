@@ -88,7 +88,7 @@ const NO_FAULTS: readonly FaultView[] = [];
 /** Maximum length of a branch's label. */
 const MAX_LABEL_LENGTH = 80;
 /** The number of ticks that a branch gets for experiments, even if they go past the end of the original run. */
-const MORE_TICKS = 500;
+const EXTRA_BRANCH_TICKS = 500;
 const HAS_TEST = /^\s*(CRUD_TEST|SINGLE_FAILURE)/m;
 const HAS_MEMBERSHIP_TEST = /^\s*SINGLE_FAILURE/m;
 /** Topics that are not available for the replay of a log. */
@@ -97,13 +97,15 @@ const SIMULATED_ONLY: readonly Topic[] = ["messages", "why", "consistency"];
 /** If more operations than this are active at once, the ring only shows an operation that the user has sent. */
 const FEW_OPERATIONS = 2;
 /** A run with at most this many ticks has only just started, so `playFromStart` does not rewind it. */
-const JUST_BEGUN = 10;
+const JUST_STARTED_TICKS = 10;
 
 /** The time that a user who is about to press *Pause* needs to notice that the page has already paused. */
 const REACTION_MS = 1200;
 
 /** The HTTP status that stands for a socket command without a response. */
 const GATEWAY_TIMEOUT = 504;
+const NOT_FOUND = 404;
+const CONFLICT = 409;
 
 const isInconsistent = ({ properties }: RunModel): boolean =>
   properties.some(({ name, standing }) => name === "consistency" && standing === "violated");
@@ -164,7 +166,9 @@ export class Run extends Cursor {
   readonly hasDisks: boolean = $derived.by(() => this.node?.uses_disk ?? this.operations.length > 0);
   /** The client operations as they were at the cursor. For a user's node the quorum is unknown, so it is set to 0. */
   readonly operations: OperationView[] = $derived(
-    operationsAt(this.model.operations, this.shown?.tick ?? 0).map((one) => (this.node ? { ...one, quorum: 0 } : one)),
+    operationsAt(this.model.operations, this.shown?.tick ?? 0).map((operation) =>
+      this.node ? { ...operation, quorum: 0 } : operation,
+    ),
   );
 
   /** Whether the run has finished and the cursor is at its last snapshot. */
@@ -172,7 +176,7 @@ export class Run extends Cursor {
   /** Whether the cursor is at the end of a finished simulation. Playing or acting there opens a longer branch. */
   readonly isOver = $derived(this.isSimulated && this.hasEnded);
   /** The length in ticks of the run that would receive an action now: this run, or a longer branch if `isOver`. */
-  readonly horizon = $derived((this.info?.ticks ?? 0) + (this.isOver ? MORE_TICKS : 0));
+  readonly horizon = $derived((this.info?.ticks ?? 0) + (this.isOver ? EXTRA_BRANCH_TICKS : 0));
   /** If this run continues past the end of an ancestor, that ancestor's final grade, which still counts. */
   keptGrade: RunGrade | null = $state.raw(null);
   /** The grade at the cursor. Until that has arrived, this is the last grade received, so check its `tick`. */
@@ -234,18 +238,18 @@ export class Run extends Cursor {
     const isServing = !this.isReplay && servedFiles.all?.some(({ node }) => node !== null);
     const code = isServing ? (this.node?.source ?? "The built-in store") : "";
     // Only official runs can confirm that C++ passes in the course, so this verdict is limited to "this run".
-    const whose = code && this.node?.language === "C++" ? `This run of ${code}` : code;
+    const subject = code && this.node?.language === "C++" ? `This run of ${code}` : code;
     // The final verdict covers the whole run, so we omit it if its points differ from those in `keptGrade`.
-    const own = this.model.grade;
-    if (this.hasEnded && (!this.keptGrade || scoreOf(own)?.won === scoreOf(this.keptGrade)?.won))
-      return withVerdict(verdictOf(own, this.operations, this, this.verdicts, whose), this.headlines);
+    const newestGrade = this.model.grade;
+    if (this.hasEnded && (!this.keptGrade || scoreOf(newestGrade)?.won === scoreOf(this.keptGrade)?.won))
+      return withVerdict(verdictOf(newestGrade, this.operations, this, this.verdicts, subject), this.headlines);
     if (this.grade === this.keptGrade) return this.headlines;
     // In the past, `grade` may belong to a later tick until the grade at the cursor has arrived.
     const hasPassed =
       this.grade && this.grade.tick <= this.cursor && this.headlines.every(({ tone }) => tone !== "bad");
     return withVerdict(
       failedChecks(this.grade, this.isAtFailedCheck && this.inPast) ??
-        (hasPassed ? passedChecks(this.grade, whose) : null),
+        (hasPassed ? passedChecks(this.grade, subject) : null),
       this.headlines,
     );
   });
@@ -269,14 +273,14 @@ export class Run extends Cursor {
   });
   /** The selected operation as it was at the cursor. */
   readonly operation: OperationView | null = $derived.by(() => {
-    const one = this.selection;
-    if (one?.type !== "key" || !one.operation) return null;
-    return this.operations.find(({ transaction }) => transaction === one.operation) ?? null;
+    const selected = this.selection;
+    if (selected?.type !== "key" || !selected.operation) return null;
+    return this.operations.find(({ transaction }) => transaction === selected.operation) ?? null;
   });
   /** The key that the user has selected or has chosen to follow, or null if there is none. */
   readonly pickedKey: string | null = $derived.by(() => {
-    const one = this.selection?.type === "peer" ? this.keyBefore : this.selection;
-    return one?.type === "key" ? one.key : this.focus.follow;
+    const selected = this.selection?.type === "peer" ? this.keyBefore : this.selection;
+    return selected?.type === "key" ? selected.key : this.focus.follow;
   });
   /**
    * The key whose copies the ring shows. It is the user's choice, or else a default key. There is no default for a node
@@ -432,9 +436,9 @@ export class Run extends Cursor {
 
   /** The peer whose member list is shown instead of the actual state. It is null if none is chosen or available. */
   get observer(): number | null {
-    const wanted = this.focus.observer;
-    if (wanted === null || !this.shown) return wanted;
-    return this.has.lists && this.shown.peers[wanted - 1] && blockOf(this.shown) === 1 ? wanted : null;
+    const requested = this.focus.observer;
+    if (requested === null || !this.shown) return requested;
+    return this.has.lists && this.shown.peers[requested - 1] && blockOf(this.shown) === 1 ? requested : null;
   }
 
   set observer(observer: number | null) {
@@ -450,9 +454,9 @@ export class Run extends Cursor {
     this.isMomentShown = false;
     if (this.focus.why === null) this.askedAt = this.next.pastTick;
     this.focus.why = question;
-    const about = operationIn(question);
-    const key = this.model.operations.find(({ transaction }) => transaction === about)?.key;
-    if (key !== undefined) this.selectKey(key, about);
+    const askedTransaction = operationIn(question);
+    const key = this.model.operations.find(({ transaction }) => transaction === askedTransaction)?.key;
+    if (key !== undefined) this.selectKey(key, askedTransaction);
   }
 
   /** Close the *Why?* panel and end any hold. If the cursor is still at the open step, move it back to where it was. */
@@ -508,16 +512,16 @@ export class Run extends Cursor {
   }
 
   seek(tick: number): void {
-    const wanted = Math.max(1, Math.round(tick)); // Snapshot 0 is empty.
-    if (wanted >= (this.next.live?.tick ?? Infinity)) return this.update({ type: "live" });
-    this.update({ type: "seek", tick: wanted });
-    if (!this.isReplay) this.grades.request(`tick=${wanted}`);
+    const requested = Math.max(1, Math.round(tick)); // Snapshot 0 is empty.
+    if (requested >= (this.next.live?.tick ?? Infinity)) return this.update({ type: "live" });
+    this.update({ type: "seek", tick: requested });
+    if (!this.isReplay) this.grades.request(`tick=${requested}`);
     void this.fetchPast();
   }
 
   /** Replay the run from its first tick, and then follow it live. A run that has only just started is resumed. */
   playFromStart(): void {
-    if (this.end <= JUST_BEGUN) {
+    if (this.end <= JUST_STARTED_TICKS) {
       if (this.info?.state === "paused") void this.control("resume");
       return;
     }
@@ -602,7 +606,7 @@ export class Run extends Cursor {
     freezeView: () => this.seek(this.position - 1),
     followLive: () => this.goToEnd(),
     // Continuing in a branch keeps the finished run unchanged, with its grade, id and log.
-    goOnPastEnd: () => this.openBranch({ tick: this.position, ticks: this.position + MORE_TICKS }, {}, "plays"),
+    goOnPastEnd: () => this.openBranch({ tick: this.position, ticks: this.position + EXTRA_BRANCH_TICKS }, {}, "plays"),
     branch: () => this.openBranch({ tick: this.position }, { story: this.focus.story }),
     branchAndPlay: () => this.openBranch({ tick: this.position }, { story: this.focus.story }, "plays"),
   };
@@ -689,14 +693,14 @@ export class Run extends Cursor {
   ): Promise<boolean> {
     this.rejection = null;
     if (this.disabledReason) {
-      this.showRejection(problem(409, "Not done", this.disabledReason));
+      this.showRejection(problem(CONFLICT, "Not done", this.disabledReason));
       return false;
     }
     const { position: tick, focus, selection } = this;
     const situation = this.situationIn(this.next);
     const stops = stopsAfterAction(this.playback, situation);
     // Close the panels that were used to choose the action, so that its effect is visible.
-    const watching = {
+    const focusAfterAction = {
       why: null,
       panel: focus.panel === "faults" ? null : focus.panel,
       selection: selection?.type === "peer" ? this.keyBefore : selection,
@@ -704,7 +708,7 @@ export class Run extends Cursor {
     const inBranch = async () =>
       (await this.openBranch(
         { tick, line, ticks: this.lengthOfBranch(tick) },
-        watching,
+        focusAfterAction,
         stops ? "playsOut" : "plays",
         onRejected,
       )) !== null;
@@ -717,7 +721,7 @@ export class Run extends Cursor {
       return false;
     }
     this.update({ type: "info", info: answer });
-    Object.assign(focus, watching);
+    Object.assign(focus, focusAfterAction);
     await this.handle({ type: "acted", awaited: stops ? answer.injected.at(-1)! : null });
     return true;
   }
@@ -787,20 +791,23 @@ export class Run extends Cursor {
   private lengthOfBranch(tick: number): number {
     return tick < this.info!.ticks && (this.isGraded || tick + 2 * patienceOf(this.info!) < this.info!.ticks)
       ? 0
-      : tick + MORE_TICKS;
+      : tick + EXTRA_BRANCH_TICKS;
   }
 
   /** Open a paused branch at snapshot `tick`, and offer `suggestions` there as actions to try. */
   async tryAt(tick: number, suggestions: readonly Suggestion[]): Promise<RunInfo | null> {
     if (tick > this.end) await this.pauseAt(tick);
-    return this.openBranch({ tick, ticks: tick + MORE_TICKS }, { suggestions, tab: null });
+    return this.openBranch({ tick, ticks: tick + EXTRA_BRANCH_TICKS }, { suggestions, tab: null });
   }
 
   /** A suggestion for making this run fail. It is null if the run has not passed, or if there is nothing to suggest. */
   readonly challenge = $derived.by(() => {
     const isDecided = this.grade !== null && !scoreOf(this.grade)?.open;
-    const isWell = this.hasPassed || (this.isOver && isDecided && !this.status.some(({ tone }) => tone === "bad"));
-    return isWell && this.isSimulated && !this.keptGrade ? challengeOf(this.info!, this.operations, this.grade!) : null;
+    const isSuccessful =
+      this.hasPassed || (this.isOver && isDecided && !this.status.some(({ tone }) => tone === "bad"));
+    return isSuccessful && this.isSimulated && !this.keptGrade
+      ? challengeOf(this.info!, this.operations, this.grade!)
+      : null;
   });
 
   /** Move the cursor back to the challenge's snapshot, and offer the action that should make the run fail. */
@@ -823,7 +830,7 @@ export class Run extends Cursor {
    * @param then Whether the branch stays paused, plays, or plays until the effects of its action are over.
    */
   private async openBranch(
-    wanted: BranchBody,
+    requested: BranchBody,
     focus: Partial<Focus> = {},
     then: "waits" | "plays" | "playsOut" = "waits",
     onRejected = (problem: Problem) => this.showRejection(problem),
@@ -831,15 +838,17 @@ export class Run extends Cursor {
     if (this.opening) {
       // The same action again is just a double click. A different action is reported in a toast and not by
       // `onRejected`, because a toast stays visible after the branch has opened.
-      if (wanted.line && String(wanted.line) !== String(this.opening.line))
-        this.showRejection(problem(409, "Not done", `A branch was just being opened. Try “${wanted.line}” again.`));
+      if (requested.line && String(requested.line) !== String(this.opening.line))
+        this.showRejection(
+          problem(CONFLICT, "Not done", `A branch was just being opened. Try “${requested.line}” again.`),
+        );
       return null;
     }
-    this.opening = wanted;
+    this.opening = requested;
     try {
-      const branch = await this.source.branch(wanted);
+      const branch = await this.source.branch(requested);
       // At full speed the new ticks would be over before they are seen.
-      if ((wanted.ticks || wanted.line) && !branch.speed) await setSpeed(branch.id, NORMAL);
+      if ((requested.ticks || requested.line) && !branch.speed) await setSpeed(branch.id, NORMAL);
       if (then !== "waits") {
         const { model, snapshot, grade } = this;
         const info = await resumeRun(branch.id);
@@ -899,7 +908,7 @@ export class Run extends Cursor {
       const grade = await this.source.fetch("grade");
       if (this.next.grade === known) this.update({ type: "grade", grade });
     } catch (error) {
-      if (error instanceof ApiError && error.problem.status === 404)
+      if (error instanceof ApiError && error.problem.status === NOT_FOUND)
         this.update({ type: "problem", problem: error.problem });
     }
   }

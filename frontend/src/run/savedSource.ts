@@ -71,7 +71,7 @@ export function restoreSnapshots([first, ...differences]: SavedRun["pictures"]):
 function applyDifference<T>(before: readonly T[] | null, changes: ElementChanges<T>): readonly T[] | null {
   if ("all" in changes) return changes.all;
   const after = [...(before ?? [])];
-  changes.at.forEach((place, i) => (after[place] = changes.to[i]!));
+  changes.at.forEach((index, i) => (after[index] = changes.to[i]!));
   return after;
 }
 
@@ -88,9 +88,9 @@ export function selectMessages(all: MessageWindow, query: URLSearchParams): Mess
   const [layer, kind, key] = ["layer", "kind", "key"].map((name) => query.get(name));
   const [peer, transaction] = [number("peer", 0), number("transaction", 0)];
   const counts = new Array<number>(Math.max(0, until - first)).fill(0);
-  const fitting = all.ids.flatMap((id, i) => {
+  const matching = all.ids.flatMap((id, i) => {
     const tick = sentIn(id);
-    const fits =
+    const isMatch =
       tick >= first &&
       tick < until &&
       (!layer || isGossip(id) === (layer === "membership")) &&
@@ -99,17 +99,27 @@ export function selectMessages(all: MessageWindow, query: URLSearchParams): Mess
       (!transaction || all.transactions[i] === transaction) &&
       // Only the first few keys of a message are saved, so a message with more keys may match too.
       (!key || all.keys[i]!.includes(key) || all.more_keys[i]! > 0);
-    if (fits) counts[tick - first]!++;
-    return fits ? i : [];
+    if (isMatch) counts[tick - first]!++;
+    return isMatch ? i : [];
   });
-  const every = Math.max(1, Math.ceil(fitting.length / number("limit", 5000)));
-  const chosen = fitting.filter((_, i) => i % every === 0);
-  const of = <T>(column: readonly T[]): T[] => chosen.map((i) => column[i]!);
+  const every = Math.max(1, Math.ceil(matching.length / number("limit", 5000)));
+  const chosen = matching.filter((_, i) => i % every === 0);
+  const pickChosen = <T>(column: readonly T[]): T[] => chosen.map((i) => column[i]!);
   return {
-    ...{ first, until, total: fitting.length, every, counts },
-    ...{ ids: of(all.ids), kinds: of(all.kinds), sources: of(all.sources), targets: of(all.targets) },
-    ...{ fates: of(all.fates), arrivals: of(all.arrivals), keys: of(all.keys), more_keys: of(all.more_keys) },
-    transactions: of(all.transactions),
+    ...{ first, until, total: matching.length, every, counts },
+    ...{
+      ids: pickChosen(all.ids),
+      kinds: pickChosen(all.kinds),
+      sources: pickChosen(all.sources),
+      targets: pickChosen(all.targets),
+    },
+    ...{
+      fates: pickChosen(all.fates),
+      arrivals: pickChosen(all.arrivals),
+      keys: pickChosen(all.keys),
+      more_keys: pickChosen(all.more_keys),
+    },
+    transactions: pickChosen(all.transactions),
     moments: all.moments.filter(
       ({ tick, observer, member }) => tick >= first && tick < until && (!peer || observer === peer || member === peer),
     ),
@@ -165,7 +175,7 @@ export class SavedSource implements RunSource {
 
   async preview(otherRun: string, tick: number): Promise<Pick<Frame, "snapshot" | "history">> {
     const { history, pictures } = this.saved.other_runs[otherRun]!;
-    const snapshot = restoreSnapshots(pictures).find((one) => one.tick === tick);
+    const snapshot = restoreSnapshots(pictures).find((candidate) => candidate.tick === tick);
     if (!snapshot)
       throw new ApiError(problem(404, "Not saved", "The file has this run only at the ticks of the steps."));
     return { snapshot, history };

@@ -66,19 +66,19 @@ class Loader {
   }
 
   /** Start a scenario from its `text`. If `opened` is given, it is called instead of opening the run's page. */
-  text(name: string, text: string, how: StartBody, opened?: (run: RunInfo) => void): Promise<void> {
-    return this.attempt(name, () => ({ name, text, ...how }), opened);
+  text(name: string, text: string, options: StartBody, opened?: (run: RunInfo) => void): Promise<void> {
+    return this.attempt(name, () => ({ name, text, ...options }), opened);
   }
 
   private async attempt(
     what: string,
-    find: () => StartBody | Promise<StartBody>,
+    makeBody: () => StartBody | Promise<StartBody>,
     opened: (run: RunInfo) => void = ({ id }) => router.go(runRoute(id)),
   ): Promise<void> {
     this.busy = true;
     this.rejected = null;
     try {
-      opened(await startRun(await find()));
+      opened(await startRun(await makeBody()));
       this.faulty = null;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;

@@ -19,14 +19,14 @@ import type { ModelUpdate } from "./runModel";
 import { type CommandSocket, transport } from "./transport";
 
 /** How long to wait for the response to a command. All durations here are in milliseconds. */
-const TIMEOUT = 10_000;
+const TIMEOUT_MS = 10_000;
 /** Seeking can be slow, because a student's C++ is run again from its first tick for each past snapshot. */
-const SEEK_TIMEOUT = 60_000;
+const SEEK_TIMEOUT_MS = 60_000;
 /** The server responds to a step only after computing all its ticks. The socket reports a lost connection sooner. */
-const STEP_TIMEOUT = 3_600_000;
-const RETRY_DELAY = 1_000;
-const NO_ANSWER = 504;
-const TOO_MANY = 429;
+const STEP_TIMEOUT_MS = 3_600_000;
+const RETRY_DELAY_MS = 1_000;
+const GATEWAY_TIMEOUT = 504;
+const TOO_MANY_REQUESTS = 429;
 
 type Send<T> = (done: (error: Error | null, value: T | Problem) => void) => void;
 
@@ -45,7 +45,8 @@ export class SocketSource implements RunSource {
     private readonly run: string,
     private readonly update: (message: ModelUpdate) => void,
   ) {
-    const auth = (greet: (with_: object) => void) => greet({ token: (this.sentToken = token()), guest: guestKey() });
+    const auth = (sendAuth: (credentials: object) => void) =>
+      sendAuth({ token: (this.sentToken = token()), guest: guestKey() });
     this.socket = transport.connect({ auth });
     this.socket.on("connect", () => void this.watch());
     this.socket.on("disconnect", () => update({ type: "linked", link: "lost" }));
@@ -61,9 +62,9 @@ export class SocketSource implements RunSource {
     if (this.subscribing) return;
     this.subscribing = true;
     // The server may have to compute a long run again first.
-    const busy = [NO_ANSWER, TOO_MANY];
+    const busy = [GATEWAY_TIMEOUT, TOO_MANY_REQUESTS];
     const answer = await this.sendUntilFree<Frame>(busy, (done) =>
-      this.socket.timeout(TIMEOUT).emit("watch", { run: this.run }, done),
+      this.socket.timeout(TIMEOUT_MS).emit("watch", { run: this.run }, done),
     );
     this.subscribing = false;
     if (hasStatus(answer, ...busy)) return; // The next "connect" event tries again.
@@ -76,23 +77,23 @@ export class SocketSource implements RunSource {
   }
 
   seek(tick: number): Promise<Frame | Problem> {
-    return this.sendUntilFree([TOO_MANY], (done) =>
-      this.socket.timeout(SEEK_TIMEOUT).emit("seek", { run: this.run, tick }, done),
+    return this.sendUntilFree([TOO_MANY_REQUESTS], (done) =>
+      this.socket.timeout(SEEK_TIMEOUT_MS).emit("seek", { run: this.run, tick }, done),
     );
   }
 
   control(command: Control["command"], value: number | null = null): Promise<RunInfo | Problem> {
     // While disconnected, a command waits in a buffer. The short timeout keeps it from taking effect much later.
-    const timeout = command === "step" && this.socket.connected ? STEP_TIMEOUT : TIMEOUT;
+    const timeout = command === "step" && this.socket.connected ? STEP_TIMEOUT_MS : TIMEOUT_MS;
     return this.send((done) => this.socket.timeout(timeout).emit("control", { run: this.run, command, value }, done));
   }
 
   act(line: string | readonly string[]): Promise<RunInfo | Problem> {
-    return this.send((done) => this.socket.timeout(TIMEOUT).emit("act", { run: this.run, line }, done));
+    return this.send((done) => this.socket.timeout(TIMEOUT_MS).emit("act", { run: this.run, line }, done));
   }
 
   undo(): Promise<RunInfo | Problem> {
-    return this.send((done) => this.socket.timeout(TIMEOUT).emit("undo", { run: this.run }, done));
+    return this.send((done) => this.socket.timeout(TIMEOUT_MS).emit("undo", { run: this.run }, done));
   }
 
   branch(branch: BranchBody): Promise<RunInfo> {
@@ -121,7 +122,7 @@ export class SocketSource implements RunSource {
   private async sendUntilFree<T>(busy: readonly number[], send: Send<T>): Promise<T | Problem> {
     let answer = await this.send(send);
     while (hasStatus(answer, ...busy) && this.socket.connected) {
-      await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY));
+      await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
       answer = await this.send(send);
     }
     return answer;
@@ -129,7 +130,7 @@ export class SocketSource implements RunSource {
 
   /** Send a command. If the server requires the access token, prompt for it if necessary and send the command again. */
   private async send<T>(send: Send<T>): Promise<T | Problem> {
-    const timeout = problem(NO_ANSWER, "No answer", "The server did not answer in time; try again.");
+    const timeout = problem(GATEWAY_TIMEOUT, "No answer", "The server did not answer in time; try again.");
     const answer = await new Promise<T | Problem>((resolve) =>
       send((error, value) => resolve(error ? timeout : value)),
     );
@@ -143,4 +144,4 @@ export class SocketSource implements RunSource {
 
 /** Open the server's run `id` at snapshot `tick`. If `tick` is null, the cursor follows the newest snapshot. */
 export const openRun = (id: string, tick: number | null): Run =>
-  new Run(id, tick, (tell) => new SocketSource(id, tell));
+  new Run(id, tick, (onUpdate) => new SocketSource(id, onUpdate));

@@ -4,6 +4,8 @@ import { ageOf, isUp } from "./peers";
 
 /** A partition with more sides is not drawn as one. */
 const MAX_SIDES = 5;
+/** Marks an empty slot between two sides on the ring. Peer numbers start at 1. */
+const GAP = 0;
 
 /** A network partition, which divides the peers into sides that cannot reach each other. */
 export interface Split {
@@ -24,14 +26,16 @@ export function splitOf(faults: readonly FaultView[], size: number): Split | nul
 
 /** Return the groups into which the cut `links` divide all `size` peers, or null if they form no clean partition. */
 export function groupsOf(links: readonly LinkGroup[], size: number): readonly (readonly number[])[] | null {
-  const groups = links.map(({ sources, targets }) => (sources.length ? sources : without(targets, size)));
-  const whole = links.every(({ targets }, i) => (targets.length || size - 1) === size - groups[i]!.length);
+  const groups = links.map(({ sources, targets }) => (sources.length ? sources : allPeersExcept(targets, size)));
+  const cutsAllOthers = links.every(({ targets }, i) => (targets.length || size - 1) === size - groups[i]!.length);
   const members = groups.flat();
-  return whole && groups.length > 1 && members.length === size && new Set(members).size === size ? groups : null;
+  return cutsAllOthers && groups.length > 1 && members.length === size && new Set(members).size === size
+    ? groups
+    : null;
 }
 
-const without = (some: readonly number[], size: number): number[] =>
-  Array.from({ length: size }, (_, i) => i + 1).filter((peer) => !some.includes(peer));
+const allPeersExcept = (excluded: readonly number[], size: number): number[] =>
+  Array.from({ length: size }, (_, i) => i + 1).filter((peer) => !excluded.includes(peer));
 
 /** One side of a partition. `listed` holds the peers of other sides that a running peer of this side still lists. */
 export interface Side {
@@ -45,7 +49,7 @@ export function sidesOf({ sides }: Split, shown: Snapshot, readsLists: boolean):
     const peers = new Set(side);
     const observers = readsLists ? side.filter((peer) => isUp(shown.peers[peer - 1]!)) : [];
     const isListed = (other: number) =>
-      !peers.has(other) && observers.some((one) => ageOf(shown, one, other) !== NOT_LISTED);
+      !peers.has(other) && observers.some((observer) => ageOf(shown, observer, other) !== NOT_LISTED);
     return { peers, listed: new Set(shown.peers.map(({ peer }) => peer).filter(isListed)) };
   });
 }
@@ -53,10 +57,10 @@ export function sidesOf({ sides }: Split, shown: Snapshot, readsLists: boolean):
 /** Reposition the peers so that each side is together on the ring. `tears` holds the positions of the gaps (0 to 1). */
 export function regroup(peers: readonly PeerView[], { sides }: Split): { peers: PeerView[]; tears: number[] } {
   // The sides are reversed so that the first side is drawn on the left.
-  const slots = sides.toReversed().flatMap((side) => [0, ...side]);
+  const slots = sides.toReversed().flatMap((side) => [GAP, ...side]);
   const positions = new Map(slots.map((peer, i) => [peer, i / slots.length]));
   return {
-    peers: peers.map((one) => ({ ...one, position: positions.get(one.peer)! })),
-    tears: slots.flatMap((peer, i) => (peer ? [] : i / slots.length)),
+    peers: peers.map((view) => ({ ...view, position: positions.get(view.peer)! })),
+    tears: slots.flatMap((peer, i) => (peer === GAP ? i / slots.length : [])),
   };
 }

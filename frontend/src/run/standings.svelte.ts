@@ -38,12 +38,12 @@ class Standings {
   follow(node: string): () => void {
     let isFollowed = true;
     let timer: ReturnType<typeof setTimeout> | undefined;
-    const ask = () =>
+    const poll = () =>
       readStanding(node).then(
         (standing) => {
           if (!isFollowed) return;
           this.known = { node, standing };
-          if (standing.confirmation?.state === "pending") timer = setTimeout(ask, POLL_MILLISECONDS);
+          if (standing.confirmation?.state === "pending") timer = setTimeout(poll, POLL_MILLISECONDS);
         },
         (error: ApiError) => {
           if (!isFollowed || error.problem.type.endsWith(":outdated")) return;
@@ -52,7 +52,7 @@ class Standings {
         },
       );
     this.failure = null;
-    void ask();
+    void poll();
     return () => {
       isFollowed = false;
       clearTimeout(timer);

@@ -34,7 +34,7 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: "update", kind: "mp2", words: "a key is updated while its replicas crash" },
 ];
 
-const SHORT: Record<string, string> = {
+const SCENARIO_BY_SHORT_NAME: Record<string, string> = {
   single: "singlefailure",
   multi: "multifailure",
   drop: "msgdropsinglefailure",
@@ -43,7 +43,7 @@ const SHORT: Record<string, string> = {
 /** Return the name of the scenario that a check belongs to. It is the first part of the id, after any `strict.`. */
 export function scenarioOf(check: Pick<Check, "id">): string {
   const word = check.id.replace(/^strict\./, "").split(".")[0]!;
-  return SHORT[word] ?? word;
+  return SCENARIO_BY_SHORT_NAME[word] ?? word;
 }
 
 /** The graded logs of one student, with at most one set of logs per assignment. */
@@ -67,12 +67,12 @@ export function submissionsOf(sets: readonly LogSetGrade[]): Submission[] {
   }
   const all = [...groups.values()];
   const names = shortNames(all.map(([first]) => first!.path));
-  return all.map((own, i) => ({
+  return all.map((group, i) => ({
     number: i + 1,
-    path: own[0]!.path,
+    path: group[0]!.path,
     name: names[i]!,
-    sets: own,
-    error: own.map((set) => set.error).find((error) => error !== null) ?? null,
+    sets: group,
+    error: group.map((set) => set.error).find((error) => error !== null) ?? null,
   }));
 }
 
@@ -113,7 +113,7 @@ export const isLost = (check: Check): boolean => check.passed === false;
 
 /** Return the assignments for which at least one submission has logs. */
 export const assignmentsIn = (submissions: readonly Submission[]): Assignment[] =>
-  ASSIGNMENT_IDS.filter((kind) => submissions.some((one) => one.sets.some((set) => set.kind === kind)));
+  ASSIGNMENT_IDS.filter((kind) => submissions.some((submission) => submission.sets.some((set) => set.kind === kind)));
 
 // --- one log of a set ---
 
@@ -128,13 +128,13 @@ export interface LogChecks {
 /** Group the checks and points of a set of logs by scenario, in the order that the course's graders use. */
 export function byLog(set: LogSetGrade, rubric: Rubric): LogChecks[] {
   const checks = set[rubric]?.checks ?? [];
-  const ofCourse = ["own", "hidden"].map((name) => ({ name, kind: set.kind }));
-  return [...SCENARIOS, ...ofCourse].flatMap(({ name, kind }) => {
-    const own = checks.filter((check) => scenarioOf(check) === name);
-    const log = set.logs.find((one) => one.test === name) ?? null;
-    if (kind !== set.kind || (!own.length && !log)) return [];
-    const sum = (what: "points" | "max") => own.reduce((total, check) => total + check[what], 0);
-    return [{ scenario: name, log, checks: own, total: round(sum("points")), max: round(sum("max")) }];
+  const extraScenarios = ["own", "hidden"].map((name) => ({ name, kind: set.kind }));
+  return [...SCENARIOS, ...extraScenarios].flatMap(({ name, kind }) => {
+    const logChecks = checks.filter((check) => scenarioOf(check) === name);
+    const log = set.logs.find((candidate) => candidate.test === name) ?? null;
+    if (kind !== set.kind || (!logChecks.length && !log)) return [];
+    const sum = (field: "points" | "max") => logChecks.reduce((total, check) => total + check[field], 0);
+    return [{ scenario: name, log, checks: logChecks, total: round(sum("points")), max: round(sum("max")) }];
   });
 }
 
@@ -143,10 +143,10 @@ const round = (points: number): number => Number(points.toFixed(4));
 /** Return the official grade of the log that the replay with id `run` shows, or null if that log is not in `sets`. */
 export function gradeOfReplay(sets: readonly LogSetGrade[], run: string, tick: number): RunGrade | null {
   for (const set of sets) {
-    const log = set.logs.find((one) => one.replay === run);
+    const log = set.logs.find((candidate) => candidate.replay === run);
     if (!log) continue;
-    const own = byLog(set, "official").find((one) => one.log === log);
-    const section: Section = { total: own?.total ?? 0, max: own?.max ?? 0, checks: own?.checks ?? [] };
+    const found = byLog(set, "official").find((entry) => entry.log === log);
+    const section: Section = { total: found?.total ?? 0, max: found?.max ?? 0, checks: found?.checks ?? [] };
     const none: Section = { total: 0, max: 0, checks: [] };
     const [mp1, mp2] = set.kind === "mp1" ? [section, none] : [none, section];
     return { run, tick, final: true, mp1, mp2, note: "", lacking_evidence: [], verdict: null };
@@ -157,6 +157,6 @@ export function gradeOfReplay(sets: readonly LogSetGrade[], run: string, tick: n
 /** Return the number of the submission that the replay with id `run` belongs to, or null unless there are several. */
 export function submissionOfReplay(sets: readonly LogSetGrade[], run: string): number | null {
   const all = submissionsOf(sets);
-  const own = all.find((one) => one.sets.some((set) => set.logs.some((log) => log.replay === run)));
-  return all.length > 1 && own ? own.number : null;
+  const found = all.find((submission) => submission.sets.some((set) => set.logs.some((log) => log.replay === run)));
+  return all.length > 1 && found ? found.number : null;
 }

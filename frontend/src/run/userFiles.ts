@@ -8,7 +8,7 @@ import { noteSentence } from "./phrasing";
 export const fileOpener: { open: (files: readonly File[]) => void } = { open: () => {} };
 
 /** The number of bytes at the start of a file that are used to detect its kind. */
-const HEAD = 1 << 16;
+const HEAD_BYTES = 1 << 16;
 const heads = new WeakMap<File, RecognizedFile>();
 
 /** Return the error for a file that has changed or disappeared since the user chose it. */
@@ -18,7 +18,7 @@ const unreadable = () => new ApiError(problem(0, "Not read", "The file could not
 export async function recognize(file: File): Promise<RecognizedFile> {
   if (!heads.has(file)) {
     const head = await file
-      .slice(0, HEAD)
+      .slice(0, HEAD_BYTES)
       .arrayBuffer()
       .catch(() => Promise.reject(unreadable()));
     heads.set(file, await recognizeFile(new File([head], file.name)));
@@ -35,7 +35,7 @@ export async function readFile(file: File, ...kinds: RecognizedFile["kind"][]): 
   let read = await recognize(file);
   if (![...kinds, "unknown"].includes(read.kind))
     throw new ApiError(problem(0, "Not read", `It is no ${kinds[0]}. Drop it on the page to open it as what it is.`));
-  if (file.size > HEAD) read = await recognizeFile(read.kind === "recording" ? await onlyInputs(file) : file);
+  if (file.size > HEAD_BYTES) read = await recognizeFile(read.kind === "recording" ? await onlyInputs(file) : file);
   if (read.error) throw new ApiError(problem(0, "Not read", read.error));
   for (const note of read.notes) showToast(noteSentence(note), file.name);
   return read;

@@ -4,14 +4,16 @@
   import { journal } from "./journal";
 
   const megabytes = (bytes: number) => (bytes / 1e6).toFixed(1);
-  const forget = () => journal.clear().then(() => engine.start());
+  const clearRunsAndRestart = () => journal.clear().then(() => engine.start());
 </script>
 
 {#if engine.state === "failed"}
   <p class="banner" role="alert">
     {engine.error}
     {#if engine.isSupported}<button class="link" onclick={() => engine.start()}>Start it again</button>{/if}
-    {#if engine.suspectsJournal}<button class="link" onclick={forget}>Delete all stored runs, and start it</button>{/if}
+    {#if engine.suspectsJournal}<button class="link" onclick={clearRunsAndRestart}>
+        Delete all stored runs, and start it
+      </button>{/if}
   </p>
 {:else if engine.isSilent}
   <p class="banner">

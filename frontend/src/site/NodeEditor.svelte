@@ -30,8 +30,8 @@
   let box: HTMLElement;
   let editor = $state.raw<CodeEditor | null>(null);
   /** The error of the last save, or null if it succeeded. */
-  let refusal: { text: string; line: number | null } | null = $state.raw(null);
-  let saves = $state(0);
+  let saveError: { text: string; line: number | null } | null = $state.raw(null);
+  let pendingSaves = $state(0);
   /** The node's default scenario, from which a failure search starts. */
   let searched: ScenarioInfo | undefined = $state.raw();
   /** The last text that was saved successfully, and the reference of that version of the node. */
@@ -43,14 +43,14 @@
     const mark = run?.node?.reference === served ? run?.model.marks.find(({ lane }) => lane === "error") : null;
     return mark && { text: mark.text, line: mark.file === `${name}.py` ? mark.line : null };
   });
-  const { text: error, line } = $derived(refusal ?? raised ?? { text: null, line: null });
+  const { text: error, line } = $derived(saveError ?? raised ?? { text: null, line: null });
   /** The code coverage of the last failure search, or null unless that search ran exactly the current text. */
-  const reached = $derived.by(() => {
+  const coverage = $derived.by(() => {
     const hunt = failureSearch.latest;
     return hunt?.code.lines && saved?.source === source && saved.node === hunt.node ? hunt.code : null;
   });
   const notes = $derived(
-    (reached?.gaps ?? []).map((gap) => ({
+    (coverage?.gaps ?? []).map((gap) => ({
       line: gap.line,
       text: gapNote(gap),
       shadedTo: gap.kind === "never-reached" ? gap.last_line : null,
@@ -73,20 +73,20 @@
   /** Save the draft, and call `next` if the code loads without an error. Resolves to whether both steps succeeded. */
   async function save(next: (file: ServedFile) => unknown = () => {}): Promise<boolean> {
     if (engine.isSilent || engine.state === "failed") void engine.start();
-    saves++;
+    pendingSaves++;
     try {
       const text = source;
       const file = await saveNode(name, text);
-      refusal = file.error ? { text: file.error, line: file.line } : null;
-      if (!refusal) saved = { source: text, node: file.node };
-      if (!refusal) await next(file);
+      saveError = file.error ? { text: file.error, line: file.line } : null;
+      if (!saveError) saved = { source: text, node: file.node };
+      if (!saveError) await next(file);
     } catch (problem) {
       if (!(problem instanceof ApiError)) throw problem;
-      refusal = { text: problem.message, line: null };
+      saveError = { text: problem.message, line: null };
     } finally {
-      saves--;
+      pendingSaves--;
     }
-    return !refusal;
+    return !saveError;
   }
 
   function play() {
@@ -101,7 +101,7 @@
 
   const grade = () => save(({ node }) => (onplay(), router.go({ name: "course", node: node! })));
   const prepareSearch = () =>
-    save(async (file) => (searched = (await readScenarios()).find((one) => one.name === file.name)));
+    save(async (file) => (searched = (await readScenarios()).find((scenario) => scenario.name === file.name)));
 </script>
 
 <aside aria-label="Your node">
@@ -113,17 +113,17 @@
   </div>
   <div class="code" bind:this={box}></div>
   <div class="stack small">
-    {#if saves}
+    {#if pendingSaves}
       <p class="quiet" role="status">Saving…</p>
     {:else if error}
       <p class="notice bad wrap" role="alert">
         {error}
         {#if line}<button class="link" onclick={() => editor?.goTo(line)}>Go to line {line}</button>{/if}
       </p>
-    {:else if reached}
-      {@const [first] = reached.gaps}
+    {:else if coverage}
+      {@const [first] = coverage.gaps}
       <p class="quiet">
-        {codeCounts(reached)}
+        {codeCounts(coverage)}
         {#if first}<button class="link" onclick={() => editor?.goTo(first.line)}>Go to the first gap</button>{/if}
       </p>
     {/if}

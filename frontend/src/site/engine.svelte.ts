@@ -11,7 +11,7 @@ import { fetchFile, MANIFEST } from "./siteFiles";
 import workerUrl from "./worker?worker&url";
 
 /** After this many seconds without a message, the engine is reported as possibly stuck. */
-const MAX_SILENCE = 5;
+const MAX_SILENCE_SECONDS = 5;
 const STOPPED = "The engine was stopped.";
 const UNSUPPORTED =
   "This browser can play the shipped scenarios, but cannot run the engine. That needs Chrome or Edge 137, Firefox 153 or Safari 27.";
@@ -27,7 +27,7 @@ class Engine {
   readonly size = Object.values(MANIFEST.engine).reduce((sum, { size }) => sum + size, 0);
   /** The seconds since the last message. A timer counts them, as a clock would include time that a laptop slept. */
   silence = $state(0);
-  readonly isSilent = $derived(this.state === "ready" && this.silence >= MAX_SILENCE);
+  readonly isSilent = $derived(this.state === "ready" && this.silence >= MAX_SILENCE_SECONDS);
   /** Whether the browser has WebAssembly stack switching (JSPI), which the server's code needs in order to wait. */
   readonly isSupported = "Suspending" in (globalThis.WebAssembly ?? {});
 

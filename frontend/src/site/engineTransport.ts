@@ -7,7 +7,7 @@ import { openDemos, preparedAnswer, preparedFrame } from "./prepared";
 
 const NOT_HERE =
   "This browser does not have this run. Runs stay in the browser that made them; Share there makes a link that works everywhere.";
-const explained = (answer: unknown): unknown =>
+const explainUnknownRun = (answer: unknown): unknown =>
   isProblem(answer) && answer.type.endsWith(":unknown-run") ? { ...answer, detail: NOT_HERE } : answer;
 
 /** Imitates the parts of a Socket.IO socket that the page uses. It fires "connect" again whenever the engine starts. */
@@ -34,7 +34,7 @@ class EngineSocket {
     const prepared = await preparedFrame(event, payload);
     if (prepared && engine.state !== "ready") return done(prepared);
     await openDemos(payload.run ?? "");
-    if (this.connected) done(explained(await command(this.id, event, payload)));
+    if (this.connected) done(explainUnknownRun(await command(this.id, event, payload)));
   }
 
   /** Imitate Socket.IO's `timeout` without ever timing out. `EngineStatus` reports an engine that hangs. */

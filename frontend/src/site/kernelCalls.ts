@@ -55,8 +55,8 @@ export function kernelCalls(module: KernelModule, heap: () => Int32Array<ArrayBu
   let results: NdArray[] = [];
 
   function call(name: string, json: string): string {
-    const values = (JSON.parse(json) as { address?: number }[]).map((one) =>
-      one.address ? arrayAt(heap(), one.address) : one,
+    const values = (JSON.parse(json) as { address?: number }[]).map((argument) =>
+      argument.address ? arrayAt(heap(), argument.address) : argument,
     );
     results = [];
     return JSON.stringify(kernels[name]!(...values) ?? null, (_, value: unknown) => {

@@ -35,16 +35,16 @@ export const shiftRight = (a: Integer, bits: number): Integer =>
 
 type Bits = Integer | NdArray;
 export const and = (a: Bits, b: Bits): Bits =>
-  isPlain(a) && isPlain(b) ? (high(a) & high(b)) * WORD + ((a & b) >>> 0) : slowly(a, b, (x, y) => x & y);
+  isPlain(a) && isPlain(b) ? (high(a) & high(b)) * WORD + ((a & b) >>> 0) : combineAsBigInts(a, b, (x, y) => x & y);
 export const or = (a: Bits, b: Bits): Bits =>
-  isPlain(a) && isPlain(b) ? (high(a) | high(b)) * WORD + ((a | b) >>> 0) : slowly(a, b, (x, y) => x | y);
+  isPlain(a) && isPlain(b) ? (high(a) | high(b)) * WORD + ((a | b) >>> 0) : combineAsBigInts(a, b, (x, y) => x | y);
 export const xor = (a: Bits, b: Bits): Bits =>
-  isPlain(a) && isPlain(b) ? (high(a) ^ high(b)) * WORD + ((a ^ b) >>> 0) : slowly(a, b, (x, y) => x ^ y);
+  isPlain(a) && isPlain(b) ? (high(a) ^ high(b)) * WORD + ((a ^ b) >>> 0) : combineAsBigInts(a, b, (x, y) => x ^ y);
 
-function slowly(a: Bits, b: Bits, combine: (a: bigint, b: bigint) => bigint): Bits {
-  const of = (x: Bits, y: Bits) => narrow(combine(BigInt(x as Integer), BigInt(y as Integer)));
-  if (a instanceof NdArray) return fromList(a.toList().map((cell) => of(cell, b)));
-  return b instanceof NdArray ? slowly(b, a, combine) : of(a, b);
+function combineAsBigInts(a: Bits, b: Bits, combine: (a: bigint, b: bigint) => bigint): Bits {
+  const combineScalars = (x: Bits, y: Bits) => narrow(combine(BigInt(x as Integer), BigInt(y as Integer)));
+  if (a instanceof NdArray) return fromList(a.toList().map((cell) => combineScalars(cell, b)));
+  return b instanceof NdArray ? combineAsBigInts(b, a, combine) : combineScalars(a, b);
 }
 
 // --- arrays ---
@@ -54,9 +54,14 @@ function dtype(
   code: string,
   Memory: { new (buffer: ArrayBuffer): Cells; new (length: number): Cells; BYTES_PER_ELEMENT: number },
 ) {
-  const one = new Memory(1);
+  const scratch = new Memory(1);
   const width = code.endsWith("8") ? 2 : 1;
-  return { code, Memory, width, type: (value: number): number => (width === 2 ? value : ((one[0] = value), one[0])) };
+  return {
+    code,
+    Memory,
+    width,
+    type: (value: number): number => (width === 2 ? value : ((scratch[0] = value), scratch[0])),
+  };
 }
 type Dtype = ReturnType<typeof dtype>;
 export const bool_ = dtype("b1", Uint8Array);
@@ -73,7 +78,7 @@ export class Slice {
   ) {}
 }
 
-function inside(index: number, length: number): number {
+function checkedIndex(index: number, length: number): number {
   if (index >= 0 && index < length) return index;
   if (index < 0 && index >= -length) return index + length;
   throw new RangeError(`index ${index} is out of bounds for ${length} elements`);
@@ -99,35 +104,35 @@ export class NdArray {
 
   at(index: Index): Integer | NdArray {
     if (typeof index !== "number" || this.shape.length > 1) return this.select([index]);
-    return this.read(this.offset + inside(index, this.length) * this.stride);
+    return this.read(this.offset + checkedIndex(index, this.length) * this.stride);
   }
 
   set(index: Index, value: CellValue): void {
     if (typeof index !== "number" || this.shape.length > 1) this.setMany([index], value);
-    else this.write(this.offset + inside(index, this.length) * this.stride, value as Integer);
+    else this.write(this.offset + checkedIndex(index, this.length) * this.stride, value as Integer);
   }
 
   atMany(indexes: readonly Index[]): Integer | NdArray {
-    const place = this.placeOf(indexes);
-    return place < 0 ? this.select(indexes) : this.read(place);
+    const cellIndex = this.placeOf(indexes);
+    return cellIndex < 0 ? this.select(indexes) : this.read(cellIndex);
   }
 
   setMany(indexes: readonly Index[], value: CellValue): void {
-    const place = this.placeOf(indexes);
-    if (place >= 0) this.write(place, value as Integer);
+    const cellIndex = this.placeOf(indexes);
+    if (cellIndex >= 0) this.write(cellIndex, value as Integer);
     else if (indexes.some((index) => index instanceof NdArray)) missing("assignment to chosen elements");
     else this.select(indexes).assign(value);
   }
 
   /** Fill this array with a scalar, or copy an array of the same shape into it. The two arrays must not overlap. */
   assign(value: CellValue): this {
-    const isOne = typeof value !== "object";
+    const isScalar = typeof value !== "object";
     if (
-      !isOne &&
+      !isScalar &&
       (value.length !== this.length || (value instanceof NdArray ? value.shape.length : 1) !== this.shape.length)
     )
       missing("broadcasting");
-    for (let i = 0; i < this.length; i++) this.set(i, isOne ? value : value.at(i)!);
+    for (let i = 0; i < this.length; i++) this.set(i, isScalar ? value : value.at(i)!);
     return this;
   }
 
@@ -149,13 +154,13 @@ export class NdArray {
 
   /** Return the position in `cells` of the element that `indexes` select, or -1 if they select a subarray. */
   private placeOf(indexes: readonly Index[]): number {
-    let place = this.offset;
+    let cellIndex = this.offset;
     for (let axis = 0; axis < this.shape.length; axis++) {
       const index = indexes[axis];
       if (typeof index !== "number") return -1;
-      place += inside(index, this.shape[axis]!) * this.strides[axis]!;
+      cellIndex += checkedIndex(index, this.shape[axis]!) * this.strides[axis]!;
     }
-    return place;
+    return cellIndex;
   }
 
   private select(indexes: readonly Index[]): NdArray {
@@ -170,7 +175,7 @@ export class NdArray {
           ? this.select(indexes.slice(0, axis)).take(index)
           : missing("choice of rows");
       if (isPlain(index)) {
-        offset += inside(index, length) * this.strides[axis]!;
+        offset += checkedIndex(index, length) * this.strides[axis]!;
         continue;
       }
       const first = clamp(index?.first ?? 0, length);
@@ -183,33 +188,36 @@ export class NdArray {
   }
 
   /** Return a copy of the elements at the given indexes of the last axis, like `numpy.take` with `axis=-1`. */
-  private take(places: NdArray, taken = zeros([...this.shape.slice(0, -1), places.length], this.dtype)): NdArray {
-    if (places.dtype === bool_) missing("masks");
+  private take(
+    chosenIndexes: NdArray,
+    taken = zeros([...this.shape.slice(0, -1), chosenIndexes.length], this.dtype),
+  ): NdArray {
+    if (chosenIndexes.dtype === bool_) missing("masks");
     for (let i = 0; i < taken.length; i++) {
-      if (this.shape.length > 1) this.select([i]).take(places, taken.select([i]));
-      else taken.set(i, this.at(places.at(i) as number));
+      if (this.shape.length > 1) this.select([i]).take(chosenIndexes, taken.select([i]));
+      else taken.set(i, this.at(chosenIndexes.at(i) as number));
     }
     return taken;
   }
 
-  private read(place: number): Integer {
-    const low = this.cells[place]!;
+  private read(cellIndex: number): Integer {
+    const low = this.cells[cellIndex]!;
     if (this.dtype.width === 1) return low;
-    const upper = this.dtype === uint64 ? this.cells[place + 1]! >>> 0 : this.cells[place + 1]!;
+    const upper = this.dtype === uint64 ? this.cells[cellIndex + 1]! >>> 0 : this.cells[cellIndex + 1]!;
     if (upper === low >> 31) return low;
     const value = upper * WORD + (low >>> 0);
     return Number.isSafeInteger(value) ? value : (BigInt(upper) << 32n) + BigInt(low >>> 0);
   }
 
-  private write(place: number, value: Integer): void {
+  private write(cellIndex: number, value: Integer): void {
     if (this.dtype.width === 1) {
-      this.cells[place] = (this.dtype === bool_ ? +Boolean(value) : value) as number;
+      this.cells[cellIndex] = (this.dtype === bool_ ? +Boolean(value) : value) as number;
     } else if (typeof value === "bigint") {
-      this.cells.set([Number(BigInt.asIntN(32, value)), Number(BigInt.asIntN(32, value >> 32n))], place);
+      this.cells.set([Number(BigInt.asIntN(32, value)), Number(BigInt.asIntN(32, value >> 32n))], cellIndex);
     } else {
       if (!Number.isSafeInteger(+value)) missing("sums beyond 53 bits");
-      this.cells[place] = value;
-      this.cells[place + 1] = high(value);
+      this.cells[cellIndex] = value;
+      this.cells[cellIndex + 1] = high(value);
     }
   }
 }
@@ -240,15 +248,15 @@ export function zeros(size: number | readonly number[], type: Dtype): NdArray {
 export const empty = zeros;
 
 const fromList = (values: readonly Integer[]): NdArray => zeros(values.length, int64).assign(values as number[]);
-const placesIn = (length: number): number[] => Array.from({ length }, (_, i) => i);
+const indexesBelow = (length: number): number[] => Array.from({ length }, (_, i) => i);
 
 export const len = (items: NdArray | readonly unknown[]): number => items.length;
-export const arange = (length: number): NdArray => fromList(placesIn(length));
-export const flatnonzero = (array: NdArray): NdArray => fromList(placesIn(array.length).filter((i) => array.at(i)));
+export const arange = (length: number): NdArray => fromList(indexesBelow(length));
+export const flatnonzero = (array: NdArray): NdArray => fromList(indexesBelow(array.length).filter((i) => array.at(i)));
 
 export function argsort(array: NdArray): NdArray {
   const values = array.toList();
-  return fromList(placesIn(array.length).sort((a, b) => values[a]! - values[b]!));
+  return fromList(indexesBelow(array.length).sort((a, b) => values[a]! - values[b]!));
 }
 
 export function append(first: NdArray, second: NdArray): NdArray {

@@ -60,7 +60,7 @@
     time
       ? []
       : (["points", "dots"] as const).flatMap((kind) =>
-          curves.flatMap((one, curve) => (one[kind] ?? []).map((point) => ({ curve, point, kind }))),
+          curves.flatMap((series, curve) => (series[kind] ?? []).map((point) => ({ curve, point, kind }))),
         ),
   );
   const xs = $derived(
@@ -91,8 +91,8 @@
     if (time) return roundNumbers(zoom.from, zoom.to, (zoom.span * 70) / inner);
     const fits = (a: number, b: number) => x(b) - x(a) > ((xText(a) + xText(b)).length / 2 + 1) * CHARACTER;
     return xs
-      .filter((one) => zoom.shows(one))
-      .reduce<number[]>((kept, one) => (!kept.length || fits(kept.at(-1)!, one) ? [...kept, one] : kept), []);
+      .filter((value) => zoom.shows(value))
+      .reduce<number[]>((kept, value) => (!kept.length || fits(kept.at(-1)!, value) ? [...kept, value] : kept), []);
   });
 
   const tick = $derived(pointedTick ?? time?.tick ?? 0);
@@ -205,9 +205,12 @@
                     d={linePath(points, at, y)}
                   />{/if}
                 <path class="dots" d={curve.dots?.map((dot) => `M${at(dot.x)} ${y(dot.y)}h0`).join("")} />
-                {#each points as one, j (j)}
-                  <path class="interval" d="M{at(one.x) - 3} {y(one.low ?? one.y)}h6h-3V{y(one.high ?? one.y)}h-3h6" />
-                  <circle data-point cx={at(one.x)} cy={y(one.y)} r="4.5" />
+                {#each points as vertex, j (j)}
+                  <path
+                    class="interval"
+                    d="M{at(vertex.x) - 3} {y(vertex.low ?? vertex.y)}h6h-3V{y(vertex.high ?? vertex.y)}h-3h6"
+                  />
+                  <circle data-point cx={at(vertex.x)} cy={y(vertex.y)} r="4.5" />
                 {/each}
               {/if}
             </g>

@@ -3,8 +3,8 @@
   import type { LostPoints } from "../wire";
 
   let { explanation }: { explanation: LostPoints } = $props();
-  const names = (word: string, some: readonly (string | number)[]) =>
-    some.length ? [`${word}${some.length > 1 ? "s" : ""} ${some.join(", ")}`] : [];
+  const names = (word: string, items: readonly (string | number)[]) =>
+    items.length ? [`${word}${items.length > 1 ? "s" : ""} ${items.join(", ")}`] : [];
   const about = $derived([...names("peer", explanation.peers), ...names("key", explanation.keys)]);
 </script>
 

@@ -14,8 +14,8 @@ export interface ToastAction {
 }
 
 /** How long a toast stays visible. */
-const DURATION = { good: 5_000, bad: 12_000 };
-const DURATION_WITH_ACTION = 12_000;
+const DURATION_MS = { good: 5_000, bad: 12_000 };
+const DURATION_WITH_ACTION_MS = 12_000;
 
 export const toasts: { list: Toast[] } = $state({ list: [] });
 let count = 0;
@@ -29,7 +29,7 @@ export function showToast(
 ): void {
   const id = ++count;
   toasts.list = [...toasts.list.slice(-2), { id, title, text, mood, action }];
-  setTimeout(() => dismiss(id), action ? DURATION_WITH_ACTION : DURATION[mood]);
+  setTimeout(() => dismiss(id), action ? DURATION_WITH_ACTION_MS : DURATION_MS[mood]);
 }
 
 export function dismiss(id: number): void {
