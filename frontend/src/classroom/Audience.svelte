@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The class, on the stage of an open lecture: how to join, how many have voted, and the results. */
+  /** Shows the class during a lecture: how to join, how many have voted, and the results. */
   import { onMount, untrack } from "svelte";
   import { plural } from "../run/phrasing";
   import Modal from "../ui/Modal.svelte";
@@ -16,7 +16,7 @@
   }: {
     stage: {
       readonly index: number;
-      /** null: none is on the wall. */
+      /** The question on the presenter's screen, or null. */
       readonly question: QuizQuestion | null;
       readonly phase: "scene" | "guessing" | "playing" | "marked";
       readonly isOver: boolean;
@@ -39,13 +39,13 @@
   );
   const votes = $derived(stage.question && shown?.scene === stage.index ? shown.votes : null);
 
-  // The browser resumes a lesson where it was left, which is at its end after a rehearsal or an earlier class.
-  // This comes first, so that the phones are not told that it is over.
+  // The browser resumes a lesson where it was left, which is the end after a rehearsal or an earlier class. So rewind
+  // it. This must run before the effect below, which would otherwise report to the phones that the lesson is over.
   onMount(() => {
     if (presenter.beginLesson(title) && stage.last) stage.go(0);
   });
   $effect(() => {
-    // While the run shows the answer, the phones have no question, so they can neither vote nor know more than the wall.
+    // While the run plays up to the answer, the phones get no question. So they cannot vote, or see the answer early.
     const question = stage.phase === "playing" ? null : stage.question;
     const wall = {
       title,
@@ -74,7 +74,7 @@
     stage.present(true);
   }
 
-  /** A clicker has no other keys. */
+  /** Let the forward and back keys control the dialogs, because a presentation remote has no other keys. */
   function key(event: KeyboardEvent) {
     if (dialog === "invitation" && ["PageDown", "ArrowRight", "ArrowDown"].includes(event.key)) start();
     else if (dialog && ["PageUp", "ArrowLeft"].includes(event.key)) close();
@@ -113,15 +113,15 @@
   section {
     display: flex;
     flex-direction: row-reverse;
-    order: -1; /* in the corner, where it stays however long the caption is */
+    order: -1; /* Stay in the corner, however long the caption is. */
     align-self: end;
     gap: 0.75em;
     align-items: start;
-    margin-bottom: -1.9em; /* beside the tick: a long question needs the room */
+    margin-bottom: -1.9em; /* Sit beside the tick, to leave space for a long question. */
     text-align: right;
   }
   button {
-    position: relative; /* above the line of the tick */
+    position: relative; /* Stack above the line that shows the tick. */
   }
   .code {
     flex: none;

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Button that opens a lecture. */
+  /** A button that starts a lecture, in which the class answers questions on their phones. */
   import { IS_SITE } from "../routing/routes";
   import Modal from "../ui/Modal.svelte";
   import NeedsServer from "../ui/NeedsServer.svelte";

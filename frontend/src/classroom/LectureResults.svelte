@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The questions of a lecture, the hardest first. */
+  /** Lists the questions of a lecture with their results, the hardest first. */
   import { csvFile, download } from "../ui/download";
   import Prose from "../ui/Prose.svelte";
   import type { Lecture } from "../wire";

@@ -1,5 +1,8 @@
 <script lang="ts">
-  /** The page at /join/CODE: the question on the wall, with a button for each choice. Without a lecture it asks for the code. */
+  /**
+   * The students' page at /join/CODE. It shows the presenter's current question, with a button for each choice. If the
+   * code is missing or unknown, it shows a form for the code.
+   */
   import Prose from "../ui/Prose.svelte";
   import { Phone } from "./phone.svelte";
 

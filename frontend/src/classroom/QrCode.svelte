@@ -1,5 +1,8 @@
 <script lang="ts">
-  /** An address as a QR code, as wide as its parent. Black on white in both themes: not every camera reads it inverted. */
+  /**
+   * Draws a URL as a QR code, as wide as its parent. It is black on white in both themes, because some cameras cannot
+   * read an inverted code.
+   */
   import { encode } from "uqr";
 
   let { url }: { url: string } = $props();

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** An address for the last row of a hall: to scan, and to type. */
+  /** Shows a URL as a QR code and as text, large enough to scan or read from the back of a lecture hall. */
   import { IS_LOCALHOST, IS_SITE } from "../routing/routes";
   import QrCode from "./QrCode.svelte";
 

@@ -1,16 +1,17 @@
-/** A phone in a lecture. It does without `run/api` and its sockets, so that a whole class loads it at once. */
+/** The client for students' phones. It avoids `run/api` and its sockets, so that a whole class can load it at once. */
 import { guestHeader } from "../run/guestKey";
 import type { Ballot, Problem, VoteBody } from "../wire";
 
-/** In milliseconds. The server answers a waiting request after 25 seconds. */
+/** These are in milliseconds. `WAIT_TIMEOUT` must exceed the 25 seconds for which the server holds a long poll. */
 const [WAIT_TIMEOUT, VOTE_TIMEOUT, MAX_PAUSE] = [35_000, 8_000, 3_000];
 
-/** Wait a random time, so that not all phones ask at once. */
+/** Wait for a random time, so that the phones do not all send requests at once. */
 const pause = () => new Promise((resolve) => setTimeout(resolve, MAX_PAUSE * Math.random()));
 
+/** Follows a lecture by long polling, and sends one student's votes. */
 export class Phone {
   ballot: Ballot | null = $state.raw(null);
-  /** The last ballot with an open question, while the wall plays the run that answers it. */
+  /** The ballot whose vote has just closed. It is set while the presenter plays the run up to the answer. */
   closed: Ballot | null = $state.raw(null);
   /** The vote that the server has not confirmed yet. */
   pending: VoteBody | null = $state.raw(null);
@@ -18,10 +19,10 @@ export class Phone {
   refusal = $state("");
   isOffline = $state(false);
 
-  /** `url`: of the lecture's ballot. */
+  /** `url` is the API endpoint of the lecture's ballot. */
   constructor(private readonly url: string) {}
 
-  /** Show each change of the lecture, as long as it exists. */
+  /** Poll the server and update `ballot` with each change, for as long as the lecture exists. */
   async follow(): Promise<void> {
     for (;;) {
       const answer = await this.request(
@@ -29,14 +30,15 @@ export class Phone {
         WAIT_TIMEOUT,
       );
       if (answer && "detail" in answer) return void ([this.ballot, this.refusal] = [null, answer.detail]);
-      // Within a version only its own vote changes, and the answer to that may be newer.
+      // Within one version, only this phone's vote can change. The response to that vote may be newer than this one.
       if (!answer || answer.version === this.ballot?.version) continue;
       this.show(answer);
-      if (answer.poll?.right === null) await pause(); // or the first votes wait behind the whole class
+      // Pause before polling again, so that the first votes do not queue behind the polls of the whole class.
+      if (answer.poll?.right === null) await pause();
     }
   }
 
-  /** Send a vote until it has arrived; one request at a time, so that the last tap counts. */
+  /** Send a vote, and retry until the server responds. Requests are sent one at a time, so that the last tap counts. */
   async vote(poll: number, choice: number): Promise<void> {
     const isSending = this.pending !== null;
     this.pending = { poll, choice };
@@ -57,7 +59,7 @@ export class Phone {
     [this.ballot, this.refusal] = [ballot, ""];
   }
 
-  /** Return the server's answer; null, after a pause, if it is worth another try. */
+  /** Return the server's response. If the server is unreachable, failing or busy, pause and return null for a retry. */
   private async request(query: string, timeout: number, init: RequestInit = {}): Promise<Ballot | Problem | null> {
     const headers = { "Content-Type": "application/json", ...guestHeader() };
     const answer = await fetch(this.url + query, {

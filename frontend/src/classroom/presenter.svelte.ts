@@ -1,4 +1,4 @@
-/** The lecture that this tab presents. It outlasts a lesson, so that the class joins only once. */
+/** The presenter's side of a lecture. One lecture can span several lessons, so that the class joins only once. */
 import { ROOT } from "../routing/routes";
 import { ApiError, openLecture, readLecture, showQuestion } from "../run/api";
 import { showToast } from "../ui/toasts.svelte";
@@ -14,11 +14,13 @@ class Presenter {
   isOffline = $state(false);
   readonly url = $derived(`${location.origin}${ROOT}/join/${this.code}`);
 
-  /** Changes that the server does not have yet. None is skipped: it may reveal an answer. */
+  /**
+   * The updates that the server has not received yet. None may be skipped, because any of them may reveal an answer.
+   */
   private unsent: ShowQuestionBody[] = [];
   private isSyncing = false;
 
-  /** Show the invitation, of a new lecture if there is none. */
+  /** Show the invitation dialog, and open a new lecture first if there is none. */
   async invite(title: string): Promise<void> {
     try {
       this.enter(this.code ?? (await openLecture(title)).code);
@@ -29,7 +31,7 @@ class Presenter {
     }
   }
 
-  /** Note that the lecture presents a lesson. Returns false if it did so already, as before a reload of the page. */
+  /** Record that the lecture presents this lesson. Returns false if it already did, as after a page reload. */
   beginLesson(title: string): boolean {
     const lesson = `${this.code} ${title}`;
     const isNew = sessionStorage.getItem(PRESENTED_KEY) !== lesson;
@@ -37,13 +39,13 @@ class Presenter {
     return isNew;
   }
 
-  /** Tell the phones what is on the wall. */
+  /** Send the state of the presenter's screen to the phones. */
   show(wall: ShowQuestionBody): void {
     this.unsent.push(wall);
     void this.sync();
   }
 
-  /** Send all changes, and fetch the votes. */
+  /** Send the pending updates to the server, and fetch the current votes. */
   async sync(): Promise<void> {
     const { code, unsent } = this;
     if (!code || this.isSyncing) return;
@@ -84,4 +86,5 @@ class Presenter {
   }
 }
 
+/** The lecture that this browser tab presents. */
 export const presenter = new Presenter();

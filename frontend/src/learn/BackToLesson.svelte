@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Banner on a branch that was created in a lesson, with a link back. */
+  /** A banner with a link back to the lesson, shown on the lesson's run and on its branches. */
   import { link } from "../routing/router.svelte";
   import type { Run } from "../run/run.svelte";
   import { pausedLesson } from "./progress";

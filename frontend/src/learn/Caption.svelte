@@ -1,5 +1,7 @@
 <script lang="ts">
-  /** The words of a scene. What it leads to appears only when the picture shows it. */
+  /**
+   * The caption of a scene. While the scene is playing, its outcome is hidden so that the text does not give it away.
+   */
   import type { Lesson, LessonStep } from "../wire";
   import Prose from "../ui/Prose.svelte";
   import { splitCaption } from "./scene";
@@ -13,17 +15,19 @@
     lesson: Lesson;
     step: LessonStep;
     moving: boolean;
-    /** Called for a click on the headline. */
+    /** Called when the user clicks the headline. */
     onedit?: (() => void) | undefined;
   } = $props();
 
-  /** A text with more characters than this is set smaller. */
+  /** A text with more characters than this gets a smaller font. */
   const LONG = 300;
   const [headline, note] = $derived(splitCaption(step.text, lesson.form));
   const [first = "", outcome = ""] = $derived(headline.split(/(?<=^[^.]*\.) (.*)/s));
 </script>
 
-<!-- A new element for each text, which a browser may translate: see `Sentence`. -->
+<!--
+  Each text gets a new element, because a browser that translates the page replaces its text nodes. See `Sentence`.
+-->
 {#key `${step.text} ${moving} ${outcome}`}<div class:long={step.text.length > LONG} translate="yes">
     {#if moving && lesson.form !== "story"}
       <h1 class="quiet">…</h1>

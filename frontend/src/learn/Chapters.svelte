@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Progress through a story: a bar for each scene, and a button for each chapter. */
+  /** Shows the progress through a story, with a bar for each scene and a button for each chapter. */
   import type { StoryPlayer } from "./storyPlayer.svelte";
 
   let { player }: { player: StoryPlayer } = $props();
@@ -7,7 +7,7 @@
   const { index, chapters, steps } = $derived(player);
   const chapter = $derived(chapters.findLastIndex((first) => first <= index));
 
-  // Hide truncated names of chapters; the current one may overlap the next.
+  // Chapter names that do not fit are hidden. The current name is always shown, and may cover the next one.
   let width = $state(0);
   function markTruncated(names: HTMLElement) {
     void [width, chapters, chapter];

@@ -1,5 +1,7 @@
 <script lang="ts">
-  /** The stage with *Edit*, whose result is a custom lesson, and with a class. Saved runs have the stage alone. */
+  /**
+   * A `Story` with an editor that produces a custom lesson, and with voting for a class. Saved runs use `Story` alone.
+   */
   import { type ComponentProps, onDestroy } from "svelte";
   import { MediaQuery } from "svelte/reactivity";
   import Audience from "../classroom/Audience.svelte";
@@ -24,7 +26,7 @@
   const origin = $derived(lesson?.name ?? run.info?.run_id ?? "");
   const title = $derived(lesson?.title ?? run.info?.name ?? "");
   const canEdit = $derived(run.info !== null && run.isSimulated && !lesson?.steps.some(({ hunt }) => hunt));
-  /** On a phone, and before a class, a touch must not open the editor. */
+  /** Clicking the caption opens the editor only with a mouse, and never during a lecture. */
   const hasMouse = new MediaQuery("(hover: hover) and (min-width: 900px)");
   const editsByClick = $derived(canEdit && hasMouse.current && !presenter.code);
   const sceneTick = $derived(player.draft && player.step?.tick);
@@ -34,7 +36,7 @@
   $effect(() => {
     player.draft = draft?.checked.lesson ?? null;
   });
-  // After a change another scene may stand at this place.
+  // After an edit, the current index may refer to a different scene, so show it again.
   $effect(() => {
     if (sceneTick) queueMicrotask(() => void player.show());
   });
@@ -46,7 +48,7 @@
   }
 
   async function open() {
-    if (isOpening) return; // a disabled button would lose the focus
+    if (isOpening) return; // Disabling the button instead would make it lose the focus.
     isOpening = true;
     player.autoplay = false;
     try {
@@ -55,7 +57,7 @@
       void draft.check();
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      // Loading takes long for a large run, which the user may have left and even deleted meanwhile.
+      // A large run is slow to load, so the user may have left or even deleted it in the meantime.
       if (hasLeft) return;
       const remedy = findDraft(origin) ? { name: "Discard the draft", run: () => void replaceDraft(origin) } : null;
       showToast(error.problem.detail, error.problem.title, "bad", remedy);
@@ -69,7 +71,7 @@
     void takeFocus();
   }
 
-  /** Open the draft as a lesson, unless nothing has changed. */
+  /** Finish editing, and open the draft as a lesson. If nothing has changed, just close the editor. */
   async function finish() {
     if (!(await draft!.check())) return;
     const { stored, checked } = draft!;
@@ -93,7 +95,7 @@
     showsText = true;
   }
 
-  /** Apply the text. With another scenario it no longer belongs to this run. */
+  /** Apply the edited TOML text. If its scenario has changed, the draft no longer fits this run, so editing ends. */
   async function applyText(text: string) {
     const { conf } = draft!.checked.lesson;
     if (!(await draft!.apply(text))) return;

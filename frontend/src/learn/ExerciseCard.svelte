@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The current step of an exercise: text, hint, and whether the learner's file passes it. */
+  /** Shows the current step of an exercise: its text, its hint, and whether the learner's file passes its tests. */
   import { onMount } from "svelte";
   import { link } from "../routing/router.svelte";
   import { lastTickOf, LESSONS } from "../routing/routes";

@@ -1,5 +1,8 @@
 <script lang="ts">
-  /** Page of an exercise: its card beside the run that tests the learner's file, or how to get that file. */
+  /**
+   * The page of an exercise. It shows the current step beside the run that tests the learner's file. If the server does
+   * not have that file, it explains how to create it.
+   */
   import { untrack } from "svelte";
   import { link } from "../routing/router.svelte";
   import { IS_SITE, LESSONS } from "../routing/routes";

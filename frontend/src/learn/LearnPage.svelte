@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** List of lessons, with the user's progress. */
+  /** The page that lists all lessons, exercises and drafts, with the user's progress. */
   import { onMount } from "svelte";
   import { link } from "../routing/router.svelte";
   import { readExercises, readLessons, ApiError } from "../run/api";

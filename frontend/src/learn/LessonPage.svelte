@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Page of a lesson. It has a run of its own, and one for each failure that the learner finds. */
+  /** The page of a lesson. It opens one run for the lesson, and another for each failure that the learner finds. */
   import { untrack } from "svelte";
   import { LESSONS, type RunRoute } from "../routing/routes";
   import { link, router } from "../routing/router.svelte";
@@ -12,7 +12,7 @@
   import { saveProgress, readProgress } from "./progress";
 
   const props: { name: string } = $props();
-  /** The route may be another one by the time the lesson has loaded. */
+  /** The name is read only once, because the route may change while the lesson is loading. */
   const name = untrack(() => props.name);
 
   let lesson = $state.raw<Lesson | null>(null);
@@ -43,7 +43,7 @@
     run = (await readFound()) ?? (await resume(of)) ?? (await begin(of));
   }
 
-  /** Return the run of the failure found in this step, if the server still has it. */
+  /** Return the run of the failure that the learner found in this step, or null if the server has none. */
   async function readFound(): Promise<RunInfo | null> {
     const progress = readProgress(name);
     const found = progress?.found[progress.step];
@@ -55,7 +55,7 @@
     });
   }
 
-  /** Start another run for this lesson, labelled with `what`, and open it. */
+  /** Start another run from the scenario `text`, paused at `tick`, and pass it to `open`. `what` ends its label. */
   async function show(what: string, text: string, tick: number, open: (run: RunInfo) => void) {
     try {
       const label = `Lesson: ${lesson!.title}, ${what}`;
@@ -66,7 +66,7 @@
     }
   }
 
-  /** Open a finding of this step. */
+  /** Open a failure that the search has found in this step, and save it in the learner's progress. */
   const openFinding = ({ conf }: Finding, moment: RunRoute) =>
     show("failure", conf, moment.tick!, (started) => {
       const progress = readProgress(name)!;

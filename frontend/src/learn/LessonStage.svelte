@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** A lesson on the stage, in one of its runs. It keeps the learner's progress. */
+  /** Plays a lesson in one of its runs, and saves the learner's progress. */
   import { onDestroy, untrack } from "svelte";
   import FindFailure from "../hunt/FindFailure.svelte";
   import { link, router } from "../routing/router.svelte";
@@ -23,13 +23,13 @@
     oncompare,
     onrunchange,
   }: {
-    /** Of the run: the lesson's, or that of the failure found in the current step. */
+    /** The id of the lesson's run, or of the run with the failure that was found in the current step. */
     id: string;
     lesson: Lesson;
     nextLesson: LessonInfo | null;
-    /** Opens a finding, in a step with a failure search. */
+    /** Called when the learner opens a failure that the search has found. */
     onfound: (finding: Finding, moment: RunRoute) => void;
-    /** Compares the failing run with the correct store. */
+    /** Called to compare the failing run with a run of the correct store. */
     oncompare: (tick: number) => void;
     /** Called when the new step belongs to another run. */
     onrunchange: () => void;
@@ -44,7 +44,7 @@
   const progress = readProgress(name)!;
   const found = run.id === progress.run ? undefined : progress.found[progress.step];
 
-  /** Return a step as this run shows it. A search has its question once there is a failure to look at. */
+  /** Adapt a step to this run. A failure search step hides its question until a failure has been found. */
   function staged(step: LessonStep): LessonStep {
     if (found) return { ...step, tick: found.tick!, highlights: EVIDENCE };
     return step.hunt ? { ...step, question: null } : step;
@@ -70,7 +70,7 @@
     else focusOn(player.pictured!);
   });
 
-  /** Apply a step's selection and view. */
+  /** Select the peer or key that the step highlights, and switch to its view. */
   function focusOn(step: LessonStep) {
     if (found) return void Object.assign(run.focus, { selection: found.selection, tab: found.tab });
     const [peer] = highlightsOf(step, "peer");

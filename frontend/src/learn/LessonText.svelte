@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The file of a draft in a code editor. Loaded only when it opens. */
+  /** A dialog for editing a draft's TOML file in a code editor. It is loaded only when it is opened. */
   import { defaultKeymap, history, historyKeymap } from "@codemirror/commands";
   import { EditorView, keymap, lineNumbers } from "@codemirror/view";
   import { onMount, tick } from "svelte";
@@ -14,7 +14,7 @@
     onclose,
   }: {
     draft: LessonDraft;
-    /** Of the scene to scroll to. */
+    /** The index of the scene to scroll to. */
     index: number;
     onapply: (text: string) => void;
     onclose: () => void;

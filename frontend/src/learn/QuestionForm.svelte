@@ -1,5 +1,8 @@
 <script lang="ts">
-  /** Form for the question of a scene. The author says what each choice predicts; the simulator says which is right. */
+  /**
+   * A form for a scene's question. The author enters a prediction for each choice, and the simulator finds the right
+   * one.
+   */
   import { untrack } from "svelte";
   import Icon from "../ui/Icon.svelte";
   import Modal from "../ui/Modal.svelte";

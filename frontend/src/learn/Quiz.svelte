@@ -1,5 +1,8 @@
 <script lang="ts">
-  /** A question as a headline, its numbered choices with the votes of an audience, and then the right one. */
+  /**
+   * Shows a question and its numbered choices, with the audience's votes if there are any. Later it marks the right
+   * choice.
+   */
   import type { QuizQuestion } from "../wire";
   import Prose from "../ui/Prose.svelte";
 
@@ -13,16 +16,16 @@
   }: {
     question: QuizQuestion;
     answer: number | null;
-    /** Show which choice is right. */
+    /** Whether to show which choice is right. */
     revealed: boolean;
-    /** The run is on its way to the answer. */
+    /** Whether the run is playing up to the moment that answers the question. */
     playing: boolean;
-    /** How many have chosen each. */
+    /** The number of votes for each choice. */
     votes?: readonly number[] | null;
     onanswer: (choice: number) => void;
   } = $props();
 
-  /** A question with more characters than this, choices included, is set smaller. */
+  /** A question with more characters than this, including its choices, gets a smaller font. */
   const LONG = 140;
   const id = $props.id();
   const isLong = $derived([question.ask, ...question.choices.map(({ text }) => text)].join("").length > LONG);
@@ -30,13 +33,13 @@
   const chosen = $derived(answer === null ? undefined : question.choices[answer]);
   const explained = $derived(chosen ?? question.choices.find(({ right }) => right)!);
 
-  /** Bring a part into view. With the focus there, Space goes on instead of pressing a choice again. */
+  /** Focus an element and scroll to it. Moving the focus makes Space continue instead of pressing a choice again. */
   const show = (part: HTMLElement) => {
     part.focus({ preventScroll: true });
     part.scrollIntoView({ block: "nearest" });
   };
 
-  /** On a phone the choices may have pushed the picture out of sight. */
+  /** Focus an element and scroll to the top, because on a phone the choices may have pushed the picture out of view. */
   const watch = (part: HTMLElement) => {
     part.focus({ preventScroll: true });
     scrollTo(0, 0);

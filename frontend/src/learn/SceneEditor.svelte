@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** A scene of a draft: its caption as fields where it stood, and its question. */
+  /** Edits one scene of a draft. It replaces the caption with text fields, and shows the scene's question. */
   import { onMount, untrack } from "svelte";
   import { innerHeight, innerWidth } from "svelte/reactivity/window";
   import { showToast } from "../ui/toasts.svelte";
@@ -18,7 +18,7 @@
   const question = $derived(draft.checked.lesson.steps[index]?.question);
   const typed = () => `${headline}\n\n${note}`.trim();
 
-  // Follow the draft, except for what these fields have just written into it.
+  // Update the fields when the draft changes, unless the change came from these fields.
   $effect.pre(() => {
     const text = draft.source.steps[index]!.text.trim();
     if (text !== untrack(typed)) [headline, note] = splitCaption(text, draft.source.form);
@@ -27,7 +27,7 @@
 
   const keep = () => draft.keep({ source: draft.withStep(index, { text: typed() }) });
 
-  /** Make a field as high as its text, whose size follows the window. */
+  /** Resize a field to fit its text. The font size depends on the window size, so that is a dependency too. */
   function fit(field: HTMLElement) {
     void [headline, note, innerWidth.current, innerHeight.current];
     field.style.height = "0";

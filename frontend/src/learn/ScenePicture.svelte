@@ -1,5 +1,8 @@
 <script lang="ts">
-  /** Picture of a scene: the ring, or one for each side of a partition. A lesson may show a view and panels. */
+  /**
+   * The picture of a scene: the ring, or one ring for each side of a partition. A lesson may show other views and
+   * panels.
+   */
   import { MediaQuery } from "svelte/reactivity";
   import FaultPalette from "../faults/FaultPalette.svelte";
   import Cells from "../ring/Cells.svelte";
@@ -39,7 +42,7 @@
 
   const peers = $derived(highlightsOf(step, "peer").map(Number));
   const marksInSight = collectMarksInSight();
-  /** A lesson names the active faults, and quotes what the peers that it is about have just said. */
+  /** The lines below a lesson's picture: the active faults, and what the highlighted peers reported in this tick. */
   const facts = $derived.by(() => {
     if (!isLesson || step.hunt) return [];
     const asked = run.operations.filter(({ transaction }) =>
@@ -54,7 +57,7 @@
 
   /** Maximum number of rings side by side. */
   const MAX_RINGS = 4;
-  /** Sides of a partition, each with its own ring; empty: one ring. */
+  /** The sides of a partition, each of which gets its own ring. If this is empty, one ring is drawn. */
   const sides = $derived.by(() => {
     const cut = run.faults.filter(({ does }) => does === "cuts");
     const groups = cut.map(({ links }) => groupsOf(links, run.size)).find((groups) => groups !== null) ?? [];
@@ -195,7 +198,7 @@
     font-size: 1.1em;
     font-weight: 600;
   }
-  /* Where there is room above a ring, its name stands there: questions refer to it. */
+  /* If there is space, centre the side's name above its ring, because questions refer to that name. */
   @container (aspect-ratio < 0.8) {
     .world p {
       margin-top: calc(50cqh - 50cqw - 2.25em);
@@ -234,7 +237,7 @@
     font-size: 1.15em;
   }
   .aside {
-    --sunk: var(--ground); /* enough contrast for green text under the pointer */
+    --sunk: var(--ground); /* This gives hovered green text enough contrast. */
     grid-area: 1 / 2;
     width: 21rem;
     margin: 1rem 1rem 1rem 0;
@@ -253,7 +256,7 @@
     .rings {
       min-height: 19em;
     }
-    /* The headline has to stay in sight below ring and table. */
+    /* The headline must stay visible below the ring and the table. */
     .rings:not(.parts):has(+ .cells) {
       min-height: 16em;
     }

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Button and dialog with the address of a lesson. That of a custom one is long, until the server stores it. */
+  /** A button that opens a dialog with the lesson's URL. A custom lesson has a long URL until the server stores it. */
   import WallAddress from "../classroom/WallAddress.svelte";
   import { formatUrl, IS_SITE } from "../routing/routes";
   import { ApiError, shareLesson } from "../run/api";

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The stage of stories and lessons: a large picture, one caption or question at a time, and a pause after each. */
+  /** The screen for stories and lessons. It shows a large picture with one caption or question at a time. */
   import { onDestroy, type Snippet, untrack } from "svelte";
   import { START } from "../routing/routes";
   import { link } from "../routing/router.svelte";
@@ -30,19 +30,20 @@
     onward,
   }: {
     run: Run;
-    /** Lesson that the player shows instead of the run's own story. */
+    /** A lesson to show instead of the run's own story. */
     lesson?: Lesson | null;
     player?: StoryPlayer;
-    /** Buttons in the header, and what replaces the caption of a draft. */
+    /** Extra buttons for the header. */
     editTools?: Snippet;
+    // Shown instead of the caption while a draft is being edited.
     editor?: Snippet;
-    /** Called for a click on the caption. */
+    /** Called when the user clicks the caption. */
     onedit?: (() => void) | undefined;
-    /** Above the caption. */
+    /** Shown above the caption. */
     audience?: Snippet;
-    /** Below the caption. */
+    /** Shown below the caption. */
     children?: Snippet;
-    /** Link to what follows a lesson. */
+    /** The link that is shown at the end of a lesson, such as one to the next lesson. */
     onward?: Snippet;
   } = $props();
 
@@ -73,7 +74,7 @@
   );
   let isBranching = false;
 
-  // Start with the first version of the story that has the scene; later ones only replace the captions.
+  // The story arrives in several versions. Begin as soon as one has the scene, since later ones only change captions.
   const canBegin = $derived(step !== null && ready);
   $effect(() => {
     if (canBegin) untrack(() => player.begin());
@@ -84,7 +85,7 @@
   });
   onDestroy(() => player.close());
 
-  /** Each scene begins at the top. */
+  /** Scroll the caption and the page to the top whenever the scene changes. */
   function rewind(caption: HTMLElement) {
     void index;
     caption.scrollTo(0, 0);
@@ -98,7 +99,7 @@
     void takeFocus();
   }
 
-  /** Open a paused branch at the turning point. */
+  /** Open a paused branch at the last scene that suggests actions, or else at the current scene. */
   async function tryIt() {
     if (isBranching) return;
     const turning = player.steps.findLast(({ suggest }) => suggest.length) ?? step!;
@@ -114,12 +115,12 @@
     else openWorkbench();
   }
 
-  /** While presenting, a click goes on. */
+  /** During a presentation, a click anywhere but on a control continues the story. */
   function click({ target }: MouseEvent) {
     if (presenting && !(target as HTMLElement).closest("button, a, dialog, [data-own-keys]")) next();
   }
 
-  /** A digit chooses an answer, else a chapter. */
+  /** Handle a digit key, counted from 0. It chooses an answer if a question is shown, and otherwise a chapter. */
   function choose(number: number) {
     if (question) player.answer(number);
     else if (number < player.chapters.length) player.go(player.chapters[number]!);
@@ -145,12 +146,12 @@
             p: () => void player.present(),
             w: openWorkbench,
           }),
-      // Some clickers send the vertical arrows.
+      // Some presentation remotes send the up and down keys.
       ...(presenting ? { Escape: () => void player.present(), ArrowDown: next, ArrowUp: back } : {}),
     };
     const act = /^[1-9]$/.test(event.key) ? () => choose(Number(event.key) - 1) : does[event.key];
     if (!act) return;
-    event.stopImmediatePropagation(); // not to the workbench's shortcuts
+    event.stopImmediatePropagation(); // Keep the key from triggering the workbench's shortcuts.
     event.preventDefault();
     act();
   }
@@ -246,7 +247,7 @@
 </div>
 
 <style>
-  /* All sizes have one unit, so that the layout is the same on a projector. */
+  /* All sizes are multiples of one unit, so that the layout is the same on a projector. */
   .story {
     --u: max(13px, min(calc(100vh / 56.25), calc(100vw / 84)));
     display: grid;
@@ -271,7 +272,7 @@
     min-height: 0;
     padding: 1em 1.5em 1.5em 1em;
   }
-  /* Room above the words, which a long text takes first. */
+  /* This space above the caption shrinks first when the text is long. */
   .words::before {
     flex: 0 10000 5em;
     content: "";
@@ -295,7 +296,7 @@
     padding: 4px;
     overflow: auto;
   }
-  /* Keys and values have no colour of their own: colours say how things went. */
+  /* Keys and values are not coloured, because colours are reserved for success and failure. */
   .caption :global(code) {
     padding: 0 0.15em;
     background: linear-gradient(var(--line) 0 0) center / 100% 86% no-repeat;
@@ -349,7 +350,7 @@
       gap: 0.6em;
     }
   }
-  /* The page scrolls under the buttons. */
+  /* On narrow screens, the page scrolls and the buttons stay at the bottom. */
   @media (max-width: 899px) {
     .story {
       --u: 16px;

@@ -1,5 +1,5 @@
 <script lang="ts" module>
-  /** A number with a label. */
+  /** A large number or short text for the centre of the ring, with a label (`words`) below it. */
   export interface SceneFigure {
     readonly figure: string;
     readonly words: string;
@@ -8,7 +8,10 @@
 </script>
 
 <script lang="ts">
-  /** Center of the story ring: the replicas' answers to an operation, else a number, the copies of a key, or a fault. */
+  /**
+   * Draws the centre of a story's ring. It shows the first of these that exists: an operation with its replicas'
+   * answers, a number, the copies of a key, a fault, or the live peers.
+   */
   import type { RingPositions } from "../ring/Ring.svelte";
   import { polar } from "../ring/ringLayout";
   import { fitText, MIN_TEXT, textWidth } from "../ring/textWidth";
@@ -35,24 +38,24 @@
   }: {
     places: RingPositions;
     operation: OperationView | null;
-    /** Messages and answers of `operation`. */
+    /** The messages and answers of `operation`. */
     trace: OperationTrace | null;
     /** Whether the answer to `operation` is wrong. */
     wrong: boolean;
-    /** In ticks, with fractions while playing. */
+    /** The current time in ticks. It is fractional during an animation. */
     time: number;
     key: KeyView | null;
     /** Peers that have a copy of `key`. */
     holders: readonly number[];
     /** Shown when there is no operation. */
     figure: SceneFigure | null;
-    /** Live peers; shown when there is nothing else. */
+    /** The number of live peers, or the leader. It is shown when there is nothing else to show. */
     alive: SceneFigure;
-    /** A fault that the ring does not show on links. */
+    /** A fault to show in the centre, because the ring does not draw it on links. */
     fault: FaultView | null;
-    /** The coordinator has the mark of a fault, which the tip of the bubble must not cover. */
+    /** Whether the coordinator has a fault icon, which the tip of the speech bubble must not cover. */
     hasMark: boolean;
-    /** Leave the center empty: faults or pointers are drawn across the ring. */
+    /** Whether to hide `alive`, because faults or pointers are drawn across the ring. */
     bare: boolean;
   } = $props();
 
@@ -62,7 +65,7 @@
   const snapshot = $derived(Math.floor(time));
   const answers = $derived((trace?.answers ?? []).filter(({ tick }) => tick <= snapshot));
   const yes = $derived(answers.filter(({ ok }) => ok));
-  /** None for a user's node. */
+  /** The number of slots drawn for answers, which is the quorum. It is 0 for a user's node. */
   const seats = $derived(operation?.quorum ?? 0);
   const over = $derived(operation !== null && operation.outcome !== null);
   const good = $derived(operation?.outcome === "success" && !wrong);
@@ -91,7 +94,7 @@
     });
   });
 
-  /** The client has read a value that some peer still holds, although another peer has a newer one. */
+  /** Whether the client read an old value that some peer still holds, although another peer has a newer one. */
   const isStale = $derived.by(() => {
     const answer = operation && !meaningOf(operation).writes ? answerOf(operation) : null;
     // The answer of a workload is JSON.
@@ -115,9 +118,9 @@
   });
   const short = (text: string) => (text.length > 11 ? `${text.slice(0, 10)}…` : text);
   const fits = (text: string, wide: number, most: number) => Math.min(most, wide / textWidth(text, true));
-  /** Width between the discs. */
+  /** The width that is available inside the ring of peers. */
   const inside = $derived(2 * (frame.radius - frame.disc) - em);
-  /** Number of copies that differ from a newer one on this side. */
+  /** The number of stale copies on this side of a partition. It is 0 if the side has no newer copy. */
   const old = $derived.by(() => {
     const stale = holders.filter((peer) => key?.stale.includes(peer)).length;
     return stale < holders.length ? stale : 0;
@@ -125,13 +128,13 @@
   const copies = $derived(
     `${plural(holders.length, "copy", "copies")}${old ? `, ${plural(old, "differs", "differ")}` : ""}`,
   );
-  /** The request in one line, or in two if there are no seats and it is long. */
+  /** The lines of the request's text. A long request takes two lines if no answer slots are drawn. */
   const requestLines = $derived.by(() => {
     const words = operation ? requestOf(operation).split(" ") : [];
     return !seats && words.length > 2 ? [words.slice(0, 2).join(" "), words.slice(2).join(" ")] : [words.join(" ")];
   });
   const operationSize = $derived(Math.min(...requestLines.map((text) => fits(text, 1.4 * hub, 1.15 * em))));
-  /** The text would be illegible; the caption contains it, too. */
+  /** Whether the request would be too small to read. It is then left out, since the caption has it too. */
   const small = $derived(operationSize < MIN_TEXT);
   const seat = $derived(Math.min(1.5 * em, hub * (small ? 0.4 : 0.3)));
 </script>
@@ -178,7 +181,7 @@
   <g transform="translate({frame.cx} {frame.cy})" text-anchor="middle">
     {#if operation}
       {@const place = places.placeOf(operation.coordinator)}
-      <!-- The tip would cover the first hop, which tells as well where the request came in. -->
+      <!-- A routed request has no tip. It would cover the first hop, which already shows where the request entered. -->
       {#if place && !operation.path?.length && !hasMark}
         {@const [a, b, tip] = [-0.28, 0.28, 0].map((by, i) =>
           polar({ cx: 0, cy: 0 }, place.shown + by, i < 2 ? hub * 0.95 : frame.radius - place.r - 0.9 * em),
@@ -263,14 +266,14 @@
     will-change: transform;
     pointer-events: none;
   }
-  /* The replies that made a wrong answer are not green either. */
+  /* The replies that led to a wrong answer are also drawn in the failure colour. */
   .wrong {
     --alive: var(--failed);
   }
   text {
     fill: var(--text);
     font-weight: 600;
-    /* Messages move behind it. */
+    /* The outline keeps the text readable while messages move behind it. */
     paint-order: stroke;
     stroke: var(--surface);
     stroke-linejoin: round;

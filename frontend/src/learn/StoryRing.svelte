@@ -309,7 +309,10 @@
       membership: gossip.filter((i) => i < membership).length,
     };
   });
-  /** In a lesson, the few messages that its peer has just sent, other than gossip and those of an open operation. */
+  /**
+   * The messages that get labels in a lesson. These are the join, goodbye or user-defined messages that the selected
+   * peer has just sent. There are none while an operation is in progress.
+   */
   const labelled = $derived.by(() => {
     if (!isLesson || run.node?.ring_size || (operation && (operation.ended === null || isNarrow))) return [];
     const { kinds, sources, targets, fates } = shown.messages;

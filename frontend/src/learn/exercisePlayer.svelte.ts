@@ -1,19 +1,20 @@
-/** Moves through an exercise: the current step, the results of the learner's node, and the run that shows them. */
+/** The state of the exercise page. */
 import { type RunRoute, runRoute } from "../routing/routes";
 import { ApiError, checkStep, startRun } from "../run/api";
 import { servedFiles } from "../run/servedFiles.svelte";
 import type { Exercise, StepResult } from "../wire";
 import { readProgress, savePausedLesson, saveProgress } from "./progress";
 
+/** Tracks an exercise's current step, checks the learner's node, and opens the run that shows the result. */
 export class ExercisePlayer {
   index = $state(0);
-  /** By step, for the version that was saved last. */
+  /** The results for the last saved version of the learner's file, by step index. */
   results: Readonly<Record<number, StepResult>> = $state.raw({});
-  /** Why there is no result. */
+  /** The error message if the last check could not be completed. */
   error: string | null = $state(null);
-  /** The run of the current step, at the tick that decides it. */
+  /** The route to the current step's run, at the tick that shows the result. */
   route: RunRoute | null = $state.raw(null);
-  /** What the card shows. It is drawn anew with each run, and should look the same. */
+  /** The card's open sections and scroll position. They are kept here because each run recreates the card. */
   view = $state({ hint: false, solution: false, scroll: 0 });
 
   readonly step = $derived.by(() => this.exercise.steps[this.index]!);
@@ -23,7 +24,7 @@ export class ExercisePlayer {
 
   private checked: string | null = null;
   private checks = 0;
-  /** Ids of runs, by their scenario. */
+  /** The ids of the runs that were started, by scenario text. */
   private readonly runs = new Map<string, string>();
 
   constructor(readonly exercise: Exercise) {
@@ -36,7 +37,7 @@ export class ExercisePlayer {
     this.save();
   }
 
-  /** Check the current step and open its run; then the earlier steps, which a change may have broken. */
+  /** Check the current step and open its run. Then check the earlier steps, which a change may have broken. */
   async check(): Promise<void> {
     const [check, current] = [++this.checks, this.index];
     if (this.checked !== this.node) this.results = {};
@@ -57,7 +58,7 @@ export class ExercisePlayer {
     }
   }
 
-  /** Abandon the check that is under way. */
+  /** Cancel the check that is in progress, so that its results are ignored. */
   stop(): void {
     this.checks++;
   }

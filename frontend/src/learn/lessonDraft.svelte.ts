@@ -1,17 +1,19 @@
-/** A story or lesson while it is edited. The simulator checks each change, and the browser keeps all that is typed. */
+/** Drafts of stories and lessons that are being edited. They are kept in the browser's local storage. */
 import { ApiError, editLesson } from "../run/api";
 import type { EditedLesson, LessonSource, QuestionSource, StepSource, Problem } from "../wire";
 import { nameOf } from "./customLessons";
 
+/** A draft as it is saved in local storage. */
 export interface StoredDraft {
-  /** Run ids and names of lessons at which *Edit* continues with it, besides `link`. */
+  /** The run ids and lesson names, besides `link`, for which *Edit* reopens this draft. */
   readonly origins: readonly string[];
-  /** Its last valid version, as the name of a custom lesson. */
+  /** The last valid version, encoded as the route name of a custom lesson. */
   readonly link: string;
-  /** With the captions as they were typed. */
+  /** The lesson with its captions as they were typed, which may not be valid. */
   readonly source: LessonSource;
-  /** What was typed into the text and into the form of a question, and is not applied yet. */
+  /** Edits in the TOML editor that have not been applied yet. */
   readonly text: string | null;
+  /** Edits in the question form that have not been applied yet, with the index of their scene. */
   readonly form: { readonly index: number; readonly question: QuestionSource } | null;
 }
 
@@ -22,15 +24,16 @@ export function readDrafts(): StoredDraft[] {
   try {
     return JSON.parse(localStorage.getItem(STORAGE_KEY) ?? "[]") as StoredDraft[];
   } catch {
-    return []; // not in our format
+    return []; // The stored value is not valid JSON.
   }
 }
 
 const belongsTo = ({ origins, link }: StoredDraft, origin: string) => link === origin || origins.includes(origin);
+/** Return the saved draft for a run id or lesson name, if there is one. */
 export const findDraft = (origin: string): StoredDraft | undefined =>
   readDrafts().find((draft) => belongsTo(draft, origin));
 
-/** Put `replacement`, if any, in place of the draft of `origin`; false: the storage is full. */
+/** Replace the draft of `origin`, or delete it if no replacement is given. Returns false if the storage is full. */
 export function replaceDraft(origin: string, ...replacement: StoredDraft[]): boolean {
   try {
     localStorage.setItem(
@@ -43,19 +46,20 @@ export function replaceDraft(origin: string, ...replacement: StoredDraft[]): boo
   }
 }
 
+/** A story or lesson that is being edited. The server checks each change, and the browser saves everything typed. */
 export class LessonDraft {
   /** The last valid version. */
   checked: EditedLesson;
   stored: StoredDraft;
-  /** Why the last change was refused; null: it was not. */
+  /** Why the server rejected the last change, or null if it did not. */
   refusal = $state.raw<Problem | null>(null);
-  /** Scenes may be about to move, so nothing else can be changed. */
+  /** Whether a change is being applied. Other edits are blocked, because the scene indexes may shift. */
   busy = $state(false);
-  /** false: the browser's storage is full. */
+  /** Whether the draft is saved. It is false if the browser's storage is full. */
   isKept = $state(true);
   private request = 0;
 
-  /** `origin`: run id or name of the lesson where it was opened; `link`: of `checked`. */
+  /** `origin` is the run id or lesson name where editing began. `link` is the route name of `checked`. */
   constructor(
     private readonly origin: string,
     checked: EditedLesson,
@@ -77,7 +81,7 @@ export class LessonDraft {
     return this.stored.source;
   }
 
-  /** Keep something that was typed, without checking it. */
+  /** Save a change in the browser without checking it. */
   keep(change: Partial<StoredDraft>): void {
     this.stored = { ...this.stored, ...change };
     this.isKept = replaceDraft(this.origin, this.stored);
@@ -88,18 +92,19 @@ export class LessonDraft {
     replaceDraft(this.origin);
   }
 
+  /** Return a copy of the source in which one step is changed. */
   withStep(index: number, change: Partial<StepSource>): LessonSource {
     return { ...this.source, steps: this.source.steps.map((step, i) => (i === index ? { ...step, ...change } : step)) };
   }
 
-  /** The next scene takes over the chapter that began with this one. */
+  /** Return a copy of the source without one step. If that step began a chapter, the next step begins it instead. */
   withoutStep(index: number): LessonSource {
     const { steps } = this.source;
     const source = this.withStep(index + 1, { chapter: steps[index + 1]?.chapter || steps[index]!.chapter });
     return { ...source, steps: source.steps.filter((_, i) => i !== index) };
   }
 
-  /** Check the captions as they were typed; returns whether they are valid. */
+  /** Let the server check the typed text if it has changed, and return whether it is valid. */
   async check(): Promise<boolean> {
     this.refusal = null;
     const isChecked = JSON.stringify(this.source) === JSON.stringify(this.checked.source);
@@ -107,7 +112,7 @@ export class LessonDraft {
     return isChecked || this.send(this.source);
   }
 
-  /** Replace the lesson, if the simulator accepts the new one; returns whether it did. */
+  /** Replace the lesson with `file` if the server accepts it, and return whether it did. */
   async apply(file: string | LessonSource): Promise<boolean> {
     this.busy = true;
     const isValid = await this.send(file);

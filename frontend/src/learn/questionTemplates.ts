@@ -1,13 +1,14 @@
-/** Questions that fit a scene, to begin with: about the operations, peers and keys of the scenes that follow. */
+/** Ready-made questions that a lesson's author can start from. */
 import type { LessonStep, QuestionSource } from "../wire";
 import { highlightsOf, splitCaption } from "./scene";
 
+/** A ready-made question, and its label in the question form's menu. */
 export interface QuestionTemplate {
   readonly label: string;
   readonly question: QuestionSource;
 }
 
-/** `choices`: their texts by the prediction that makes them right. */
+/** Build a template. `choices` maps each prediction to the text of the answer that it makes right. */
 const template = (label: string, ask: string, choices: Record<string, string>): QuestionTemplate => ({
   label: label.replaceAll("`", ""),
   question: { ask, rules: [], choices: Object.entries(choices).map(([when, text]) => ({ text, when, because: "" })) },
@@ -20,6 +21,7 @@ const howSoon = (ask: string, condition: string) =>
     [`never ${condition}`]: "Never",
   });
 
+/** Return questions for step `index` about the operations, peers and keys that later steps highlight. */
 export function questionTemplates(steps: readonly LessonStep[], index: number): QuestionTemplate[] {
   const later = steps.slice(index + 1);
   const named = (kind: "operation" | "peer" | "key") => [...new Set(later.flatMap((step) => highlightsOf(step, kind)))];

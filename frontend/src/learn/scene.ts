@@ -1,9 +1,9 @@
-/** What a scene of a story or a lesson says, highlights and suggests. */
+/** Helpers that read the caption, highlights and suggestions of a scene in a story or lesson. */
 import type { Suggestion } from "../routing/routes";
 import type { Run } from "../run/run.svelte";
 import type { Highlight, Lesson, LessonStep } from "../wire";
 
-/** Shown until the story is loaded. */
+/** An empty scene, which is shown until the story has loaded. */
 export const NO_SCENE: LessonStep = {
   tick: 0,
   text: "",
@@ -21,20 +21,22 @@ export const NO_SCENE: LessonStep = {
   warnings: [],
 };
 
-/** A longer first paragraph of a lesson was not written as a headline. In characters. */
+/** The maximum length of a lesson's headline, in characters. A longer first paragraph is ordinary text. */
 const MAX_HEADLINE = 100;
 
+/** Split a caption after its first paragraph. In a lesson, the headline is empty if that paragraph is too long. */
 export function splitCaption(text: string, form: Lesson["form"]): [headline: string, rest: string] {
   const [first = "", rest = ""] = text.split(/\n\s*\n(.*)/s);
   return form === "story" || first.length <= MAX_HEADLINE ? [first, rest] : ["", text];
 }
 
+/** Return the targets of a step's highlights of one kind, such as `["3", "5"]` for "peer". */
 export const highlightsOf = ({ highlights }: LessonStep, kind: Highlight["kind"]): string[] =>
   highlights.filter((one) => one.kind === kind).map(({ what }) => what);
 
 /**
- * Return the moment that answers the question of step `index`, with the highlights of the step that tells it.
- * null: the question is no prediction.
+ * Return a step for the moment that answers the question of step `index`, or null if it has no prediction. Its
+ * highlights come from the first later step at or after that moment, or else from step `index`.
  */
 export function outcomeOf(steps: readonly LessonStep[], index: number): LessonStep | null {
   const [step, ...later] = steps.slice(index);
@@ -44,7 +46,7 @@ export function outcomeOf(steps: readonly LessonStep[], index: number): LessonSt
   return telling.tick === tick ? { ...telling } : { ...telling, tick, since: null, values: [], carrier: null };
 }
 
-/** Select the scene's key and operation. */
+/** Select the scene's first highlighted key and operation in `run`. */
 export function selectKeyOf(step: LessonStep, run: Run): void {
   run.selectKey(highlightsOf(step, "key")[0] ?? null, Number(highlightsOf(step, "operation")[0]) || null);
 }

@@ -1,25 +1,28 @@
-/** Plays a story or a lesson scene by scene, and pauses after each. */
+/** The playback state of stories and lessons. */
 import type { Run } from "../run/run.svelte";
 import { reducedMotion } from "../ui/theme.svelte";
 import type { Lesson, LessonStep, QuizQuestion } from "../wire";
 import { outcomeOf } from "./scene";
 
-/** Duration of a scene, and limits of a single tick, in milliseconds. */
+/** The target duration of a scene, and the minimum and maximum duration of one tick, in milliseconds. */
 const SCENE_MS = 3000;
 const MIN_TICK_MS = 120;
 const MAX_TICK_MS = 900;
-/** Time to read a caption: a constant, and more per word, in milliseconds. */
+/** How long autoplay waits after a scene: a fixed time plus a time for each word, in milliseconds. */
 const READING_MS = 1200;
 const WORD_MS = 220;
-/** Gaps of more ticks than this are mentioned. */
+/** If more ticks than this pass between two scenes, the page says so. */
 const LONG_GAP = 25;
-/** A lesson's step without a span plays at most this many ticks, in this many milliseconds. */
+/** A lesson step without a `span` first plays up to this many ticks, in about this many milliseconds. */
 const LEAD_IN = 8;
 const LEAD_IN_MS = 1200;
-/** The way from a question to its answer has about this many pictures; a longer one skips ticks, but none of its lead-in. */
+/**
+ * Playing from a question to its answer shows about this many snapshots. A longer stretch skips ticks, but never the
+ * last `LEAD_IN` ticks.
+ */
 const MAX_PICTURES = 20;
 
-/** Ticks to play: up to `until`, `stride` at a time, each picture for `lasts` milliseconds. */
+/** An animation up to tick `until`. It advances `stride` ticks at a time, and shows each for `lasts` milliseconds. */
 interface Passage {
   readonly request: number;
   readonly until: number;
@@ -30,50 +33,54 @@ interface Passage {
 /** Index of the chosen answer, by scene. */
 export type ChosenAnswers = Readonly<Record<number, number>>;
 
+/** Plays a story or a lesson scene by scene, and pauses after each scene. */
 export class StoryPlayer {
-  /** Show the questions of scenes. */
+  /** Whether the scenes' questions are shown. */
   quizMode = $state(false);
-  /** Continue without a click. */
+  /** Whether the next scene starts without a click. */
   autoplay = $state(false);
-  /** The scene's question is not shown, open for guesses, being answered by the run, or has its right answer marked. */
+  /**
+   * The state of the scene's question. It is hidden ("scene"), then open for answers ("guessing"). Then the run plays
+   * up to the answer ("playing"), and the right choice is shown ("marked").
+   */
   phase: "scene" | "guessing" | "playing" | "marked" = $state("scene");
-  /** The answer that is chosen there. */
+  /** The index of the chosen answer to the current question. */
   choice: number | null = $state(null);
-  /** How many of an audience have chosen each answer; null: there is none. */
+  /** The audience's votes for each answer, or null if there is no audience. */
   votes: readonly number[] | null = $state.raw(null);
-  /** Shows how a class has done, after the last scene; null: no class is there. */
+  /** Called after the last scene to show the class's results. It is null if there is no class. */
   showResults: (() => void) | null = null;
-  /** What the learner has answered so far. A presentation neither shows nor changes it. */
+  /** The learner's answers so far. A presentation neither shows nor changes them. */
   answers: ChosenAnswers = $state.raw({});
-  /** Full screen, for a clicker. It outlasts a player: a lesson may go on in another run. */
+  /** Whether the story is presented in full screen. A new player inherits this, as a lesson may switch runs. */
   presenting = $state(Boolean(document.fullscreenElement));
-  /** An edited lesson, which is played instead. */
+  /** The lesson that is being edited. If set, it is played instead of the original. */
   draft: Lesson | null = $state.raw(null);
-  /** In ticks, with fractions between two snapshots. */
+  /** The current time in ticks. It is fractional between two snapshots. */
   time = $state(0);
 
   readonly steps: readonly LessonStep[] = $derived.by(() => this.lesson?.steps ?? []);
   readonly index = $derived.by(() => Math.max(0, Math.min(this.steps.length, this.run.focus.story ?? 1) - 1));
-  /** Only the first scene has arrived. */
+  /** Whether the story is still loading, and only its first scene has arrived. */
   private readonly isOpening = $derived.by(() => this.run.story.loading && this.steps.length === 1);
-  /** And a later one is wanted. */
+  /** Whether the requested scene has not arrived yet. */
   private readonly isEarly = $derived.by(() => this.isOpening && this.run.focus.story !== 1);
   readonly step: LessonStep | null = $derived.by(() => (this.isEarly ? null : (this.steps[this.index] ?? null)));
   readonly last = $derived.by(() => this.index === this.steps.length - 1 && !this.isOpening);
   readonly asking = $derived(this.phase !== "scene");
   readonly revealed = $derived(this.phase === "marked");
-  /** What the picture shows: the scene or, after the guess, the moment that answers its question. */
+  /** The step that the picture shows: the current scene or, after a guess, the moment that answers its question. */
   readonly pictured: LessonStep | null = $derived.by(
     () => (this.phase === "playing" || this.revealed ? outcomeOf(this.steps, this.index) : null) ?? this.step,
   );
   /** The question that is shown. */
   readonly question: QuizQuestion | null = $derived(this.asking ? (this.step?.question ?? null) : null);
   private readonly hasToAsk = $derived(this.quizMode && !this.draft && Boolean(this.step?.question) && !this.revealed);
-  /** Nothing more follows. */
+  /** Whether the last scene has finished, including its question. */
   readonly isOver = $derived.by(() => this.last && !this.moving && !this.hasToAsk);
-  /** The scene is playing or loading. */
+  /** Whether the scene is still playing or loading. */
   moving = $state(true);
-  /** Time since the scene before; empty for short gaps. */
+  /** A phrase such as "40 ticks later" that relates this scene to the previous one. It is empty for short gaps. */
   readonly timeSince = $derived.by(() => {
     const before = this.steps[this.index - 1];
     if (!before || !this.step || this.pictured !== this.step) return "";
@@ -85,7 +92,7 @@ export class StoryPlayer {
   /** Index of the first step of each chapter. */
   readonly chapters = $derived.by(() => this.steps.flatMap(({ chapter }, i) => (chapter || !i ? [i] : [])));
 
-  /** The tick up to which the question of the scene before has played the run. */
+  /** The tick up to which the run was played to answer the previous scene's question, or 0. */
   private lookedAhead = $state(0);
   private request = 0;
   private timer: ReturnType<typeof setTimeout> | undefined;
@@ -93,7 +100,7 @@ export class StoryPlayer {
 
   constructor(
     readonly run: Run,
-    /** Played instead of the run's own story. */
+    /** A lesson to play instead of the run's own story. */
     private readonly given: Lesson | null = null,
   ) {
     this.quizMode = given !== null;
@@ -126,7 +133,9 @@ export class StoryPlayer {
     cancelAnimationFrame(this.frameRequest);
   }
 
-  /** Skip to the end of what is playing, else go on: to the scene's question, its answer, the next scene. */
+  /**
+   * Skip to the end of the current animation. If there is none, advance to the question, its answer or the next scene.
+   */
   next(): void {
     if (this.phase === "playing") void this.showAnswer(false);
     else if (this.moving) void this.show(false);
@@ -153,7 +162,7 @@ export class StoryPlayer {
     if (this.choice !== null) void this.showAnswer(false);
   }
 
-  /** Choose an answer. For a learner the run goes on at once, for an audience after the next press. */
+  /** Choose an answer. The run then plays at once or, with an audience, after the next call of `next`. */
   answer(choice: number): void {
     if (!this.question?.choices[choice] || this.phase === "playing") return;
     this.choice = choice;
@@ -162,7 +171,7 @@ export class StoryPlayer {
     void this.showAnswer();
   }
 
-  /** Play the run until it has answered the question, and only then mark the right choice. */
+  /** Play the run up to the moment that answers the question, and only then mark the right choice. */
   private async showAnswer(play = true): Promise<void> {
     const outcome = outcomeOf(this.steps, this.index);
     if (!outcome) return void (this.phase = "marked");
@@ -178,19 +187,20 @@ export class StoryPlayer {
     else if (document.fullscreenElement) await document.exitFullscreen();
   }
 
+  /** Go to the scene with this index, counted from 0. If `play` is false, skip its animation. */
   go(index: number, play = true): void {
     this.lookedAhead = this.revealed && index === this.index + 1 ? (outcomeOf(this.steps, this.index)?.tick ?? 0) : 0;
     this.run.focus.story = Math.max(0, Math.min(this.steps.length - 1, index)) + 1;
     void this.show(play);
   }
 
-  /** Show the current scene: played from its start, or its last snapshot. */
+  /** Show the current scene. If `play` is true, animate it from its start. Otherwise show only its end. */
   async show(play = true): Promise<void> {
     const { step, lookedAhead } = this;
     this.phase = "scene";
     if (!step) return this.interrupt();
     const leadsIn = step.since === null && this.lesson!.form !== "story" && this.index > 0;
-    // The clock never runs back, even if an operation began during the scene before.
+    // Never start before the end of the previous scene, even if an operation began during that scene.
     const since = Math.max(step.since ?? step.tick - (leadsIn ? LEAD_IN : 0), this.steps[this.index - 1]?.tick ?? 0);
     const seen = lookedAhead <= step.tick ? lookedAhead : 0;
     await this.play(
@@ -211,7 +221,7 @@ export class StoryPlayer {
     if (request === this.request) this.animate({ request, until, stride, lasts }, first);
   }
 
-  /** Wait for a snapshot, animate the time to the next one, and continue to the end of the passage. */
+  /** Wait until `snapshot` has loaded, animate the time up to the next snapshot, and repeat until the passage ends. */
   private animate(passage: Passage, snapshot: number, since: number | null = null): void {
     const { request, until, stride, lasts } = passage;
     this.frameRequest = requestAnimationFrame((now) => {
