@@ -20,7 +20,7 @@
   } = $props();
 
   /** A text with more characters than this gets a smaller font. */
-  const LONG = 300;
+  const LONG_TEXT_CHARS = 300;
   const [headline, note] = $derived(splitCaption(step.text, lesson.form));
   const [first = "", outcome = ""] = $derived(headline.split(/(?<=^[^.]*\.) (.*)/s));
 </script>
@@ -28,7 +28,7 @@
 <!--
   Each text gets a new element, because a browser that translates the page replaces its text nodes. See `Sentence`.
 -->
-{#key `${step.text} ${moving} ${outcome}`}<div class:long={step.text.length > LONG} translate="yes">
+{#key `${step.text} ${moving} ${outcome}`}<div class:long={step.text.length > LONG_TEXT_CHARS} translate="yes">
     {#if moving && lesson.form !== "story"}
       <h1 class="quiet">…</h1>
     {:else}

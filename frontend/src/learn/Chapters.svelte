@@ -19,8 +19,8 @@
 <nav aria-label="Chapters" bind:clientWidth={width} {@attach markTruncated}>
   <ol>
     {#each chapters as first, i (first)}
-      {@const many = (chapters[i + 1] ?? steps.length) - first}
-      <li style:flex-grow={many + 1}>
+      {@const sceneCount = (chapters[i + 1] ?? steps.length) - first}
+      <li style:flex-grow={sceneCount + 1}>
         {#if !player.presenting && chapters.length > 1}
           <button
             class="bare one-line"
@@ -29,11 +29,11 @@
           >
             {steps[first]!.chapter || "Beginning"}
           </button>
-        {:else if !player.presenting && many > 1}
-          <span class="quiet">{index + 1} of {many}</span>
+        {:else if !player.presenting && sceneCount > 1}
+          <span class="quiet">{index + 1} of {sceneCount}</span>
         {/if}
         <span class="bars" aria-hidden="true">
-          {#each { length: many } as _, k (k)}<i class:done={first + k < index} class:at={first + k === index}
+          {#each { length: sceneCount } as _, k (k)}<i class:done={first + k < index} class:at={first + k === index}
             ></i>{/each}
         </span>
       </li>

@@ -22,7 +22,7 @@
     try {
       const [watched, written] = await Promise.all([readLessons(), readExercises()]);
       lessons = watched;
-      exercises = written.map((one) => ({ ...one, steps: one.steps.length }));
+      exercises = written.map((exercise) => ({ ...exercise, steps: exercise.steps.length }));
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       problem = error.problem;

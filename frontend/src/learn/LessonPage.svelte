@@ -24,7 +24,7 @@
   async function load() {
     problem = null;
     try {
-      exercise = (await readExercises()).find((one) => one.name === name) ?? null;
+      exercise = (await readExercises()).find((entry) => entry.name === name) ?? null;
       if (exercise) return;
       const [found, all] = await Promise.all([loadLesson(name), readLessons()]);
       await open(found);
@@ -40,11 +40,11 @@
 
   /** Open the run of the current step. */
   async function open(of: Lesson) {
-    run = (await readFound()) ?? (await resume(of)) ?? (await begin(of));
+    run = (await readFindingRun()) ?? (await resume(of)) ?? (await begin(of));
   }
 
   /** Return the run of the failure that the learner found in this step, or null if the server has none. */
-  async function readFound(): Promise<RunInfo | null> {
+  async function readFindingRun(): Promise<RunInfo | null> {
     const progress = readProgress(name);
     const found = progress?.found[progress.step];
     if (!found) return null;
@@ -56,7 +56,7 @@
   }
 
   /** Start another run from the scenario `text`, paused at `tick`, and pass it to `open`. `what` ends its label. */
-  async function show(what: string, text: string, tick: number, open: (run: RunInfo) => void) {
+  async function startExtraRun(what: string, text: string, tick: number, open: (run: RunInfo) => void) {
     try {
       const label = `Lesson: ${lesson!.title}, ${what}`;
       open(await startRun({ text, name: run!.name, label, of_lesson: true, tick, paused: true }));
@@ -68,7 +68,7 @@
 
   /** Open a failure that the search has found in this step, and save it in the learner's progress. */
   const openFinding = ({ conf }: Finding, moment: RunRoute) =>
-    show("failure", conf, moment.tick!, (started) => {
+    startExtraRun("failure", conf, moment.tick!, (started) => {
       const progress = readProgress(name)!;
       const found = { ...progress.found, [progress.step]: { ...moment, run: started.id } };
       saveProgress(name, { ...progress, found });
@@ -78,8 +78,10 @@
   /** Compare the failing run with the same scenario on the correct store. */
   function compare(at: number) {
     const { id, conf, tick } = run!;
-    const sound = conf.replace(/^STORE:.*\n/m, "");
-    void show("correct store", sound, tick, (other) => router.go({ name: "compare", a: id, b: other.id, tick: at }));
+    const correctConf = conf.replace(/^STORE:.*\n/m, "");
+    void startExtraRun("correct store", correctConf, tick, (other) =>
+      router.go({ name: "compare", a: id, b: other.id, tick: at }),
+    );
   }
 
   /** Return the run of an earlier visit, if the server still has it and the lesson is unchanged. */

@@ -45,15 +45,15 @@
   const found = run.id === progress.run ? undefined : progress.found[progress.step];
 
   /** Adapt a step to this run. A failure search step hides its question until a failure has been found. */
-  function staged(step: LessonStep): LessonStep {
+  function adaptToRun(step: LessonStep): LessonStep {
     if (found) return { ...step, tick: found.tick!, highlights: EVIDENCE };
     return step.hunt ? { ...step, question: null } : step;
   }
 
-  const player = untrack(() => new StoryPlayer(run, { ...lesson, steps: steps.map(staged) }));
+  const player = untrack(() => new StoryPlayer(run, { ...lesson, steps: steps.map(adaptToRun) }));
   const step = $derived(player.step!);
   const failed = $derived(
-    run.operations.find((one) => hasFailed(one) && highlightsOf(step, "operation").includes(String(one.transaction))),
+    run.operations.find((op) => hasFailed(op) && highlightsOf(step, "operation").includes(String(op.transaction))),
   );
   player.answers = progress.answers;
   run.focus.story = progress.step + 1;

@@ -19,11 +19,11 @@
     draft.stored.form?.index === index ? draft.stored.form.question : (saved ?? templates[0]!.question),
   );
   const choices = $derived(question.choices);
-  const topic = $derived(templates.findIndex((one) => one.question.choices[0]!.when === choices[0]!.when));
+  const topic = $derived(templates.findIndex((entry) => entry.question.choices[0]!.when === choices[0]!.when));
 
-  const change = (some: Partial<QuestionSource>) => draft.keep({ form: { index, question: { ...question, ...some } } });
-  const changeChoice = (at: number, some: Partial<ChoiceSource>) =>
-    change({ choices: choices.map((one, i) => (i === at ? { ...one, ...some } : one)) });
+  const change = (edit: Partial<QuestionSource>) => draft.keep({ form: { index, question: { ...question, ...edit } } });
+  const changeChoice = (at: number, edit: Partial<ChoiceSource>) =>
+    change({ choices: choices.map((old, i) => (i === at ? { ...old, ...edit } : old)) });
 
   async function save(question: QuestionSource | null) {
     if (!draft.busy && (await draft.apply(draft.withStep(index, { question })))) onclose();
@@ -65,14 +65,15 @@
           class="bare"
           aria-label="Remove answer {i + 1}"
           disabled={choices.length <= 2}
-          onclick={() => change({ choices: choices.filter((one) => one !== choice) })}
+          onclick={() => change({ choices: choices.filter((other) => other !== choice) })}
         >
           <Icon name="cross" />
         </button>
       </fieldset>
     {/each}
     <datalist {id}>
-      {#each templates.flatMap((one) => one.question.choices) as { when } (when)}<option value={when}></option>{/each}
+      {#each templates.flatMap((entry) => entry.question.choices) as { when } (when)}<option value={when}
+        ></option>{/each}
     </datalist>
     <div>
       <button type="button" onclick={() => change({ choices: [...choices, { text: "", when: "", because: "" }] })}>

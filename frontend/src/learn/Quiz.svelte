@@ -26,27 +26,29 @@
   } = $props();
 
   /** A question with more characters than this, including its choices, gets a smaller font. */
-  const LONG = 140;
+  const LONG_TEXT_CHARS = 140;
   const id = $props.id();
-  const isLong = $derived([question.ask, ...question.choices.map(({ text }) => text)].join("").length > LONG);
-  const voters = $derived(votes?.reduce((sum, some) => sum + some, 0) || 1);
+  const isLong = $derived(
+    [question.ask, ...question.choices.map(({ text }) => text)].join("").length > LONG_TEXT_CHARS,
+  );
+  const voters = $derived(votes?.reduce((sum, count) => sum + count, 0) || 1);
   const chosen = $derived(answer === null ? undefined : question.choices[answer]);
   const explained = $derived(chosen ?? question.choices.find(({ right }) => right)!);
 
   /** Focus an element and scroll to it. Moving the focus makes Space continue instead of pressing a choice again. */
-  const show = (part: HTMLElement) => {
+  const focusAndReveal = (part: HTMLElement) => {
     part.focus({ preventScroll: true });
     part.scrollIntoView({ block: "nearest" });
   };
 
   /** Focus an element and scroll to the top, because on a phone the choices may have pushed the picture out of view. */
-  const watch = (part: HTMLElement) => {
+  const focusAndScrollUp = (part: HTMLElement) => {
     part.focus({ preventScroll: true });
     scrollTo(0, 0);
   };
 </script>
 
-<div class="quiz" class:long={isLong} role="group" aria-labelledby={id} tabindex="-1" {@attach show}>
+<div class="quiz" class:long={isLong} role="group" aria-labelledby={id} tabindex="-1" {@attach focusAndReveal}>
   <h1 {id}><Prose plain text={question.ask.replace(/\s+/g, " ")} /></h1>
   {#each question.choices as { text, right }, i (i)}
     {@const verdict = !revealed ? "" : right ? "right" : answer === i ? "wrong" : "other"}
@@ -60,9 +62,9 @@
     </button>
   {/each}
   {#if playing}
-    <p class="reason quiet" tabindex="-1" {@attach watch}>Watch what happens…</p>
+    <p class="reason quiet" tabindex="-1" {@attach focusAndScrollUp}>Watch what happens…</p>
   {:else if revealed}
-    <div class="reason" role="status" tabindex="-1" {@attach show}>
+    <div class="reason" role="status" tabindex="-1" {@attach focusAndReveal}>
       {#if chosen}<strong class={chosen.right ? "good" : "bad"}>{chosen.right ? "Right." : "Wrong."}</strong>{/if}
       <Prose text={explained.because} />
     </div>

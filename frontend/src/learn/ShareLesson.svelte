@@ -16,7 +16,7 @@
   let refusal = $state("");
   const name = $derived(code || lesson.name);
   const url = $derived(location.origin + formatUrl({ name: "learn", lesson: name }));
-  const WHOLE =
+  const LONG_LINK_HINT =
     "The link contains the whole lesson. It works on every Ringscope server: put that server's address in front of /learn.";
 
   async function shorten() {
@@ -45,6 +45,11 @@
       </p>
       {#if refusal}<p class="notice bad" role="alert">{refusal}</p>{/if}
     {/if}
-    <CopyField label="Link to this lesson" what="link to this lesson" text={url} hint={isCustom(name) ? WHOLE : ""} />
+    <CopyField
+      label="Link to this lesson"
+      what="link to this lesson"
+      text={url}
+      hint={isCustom(name) ? LONG_LINK_HINT : ""}
+    />
   </Modal>
 {/if}

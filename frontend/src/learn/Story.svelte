@@ -86,7 +86,7 @@
   onDestroy(() => player.close());
 
   /** Scroll the caption and the page to the top whenever the scene changes. */
-  function rewind(caption: HTMLElement) {
+  function scrollToTop(caption: HTMLElement) {
     void index;
     caption.scrollTo(0, 0);
     scrollTo(0, 0);
@@ -100,7 +100,7 @@
   }
 
   /** Open a paused branch at the last scene that suggests actions, or else at the current scene. */
-  async function tryIt() {
+  async function openBranch() {
     if (isBranching) return;
     const turning = player.steps.findLast(({ suggest }) => suggest.length) ?? step!;
     isBranching = true;
@@ -111,7 +111,7 @@
 
   function next() {
     if (!isOver || presenting || draft) player.next();
-    else if (run.isSimulated) void tryIt();
+    else if (run.isSimulated) void openBranch();
     else openWorkbench();
   }
 
@@ -133,7 +133,7 @@
       return;
     if ((event.key === " " || event.key === "Enter") && target.closest("button, a")) return;
     const back = () => player.back();
-    const does: Record<string, () => void> = {
+    const actions: Record<string, () => void> = {
       ...Object.fromEntries([" ", "ArrowRight", "PageDown", "Enter"].map((name) => [name, next])),
       ...Object.fromEntries(["ArrowLeft", "PageUp", "Backspace"].map((name) => [name, back])),
       Home: () => player.go(0),
@@ -149,7 +149,7 @@
       // Some presentation remotes send the up and down keys.
       ...(presenting ? { Escape: () => void player.present(), ArrowDown: next, ArrowUp: back } : {}),
     };
-    const act = /^[1-9]$/.test(event.key) ? () => choose(Number(event.key) - 1) : does[event.key];
+    const act = /^[1-9]$/.test(event.key) ? () => choose(Number(event.key) - 1) : actions[event.key];
     if (!act) return;
     event.stopImmediatePropagation(); // Keep the key from triggering the workbench's shortcuts.
     event.preventDefault();
@@ -197,7 +197,7 @@
         {:else}{player.timeSince}{/if}
       </p>
       <!-- svelte-ignore a11y_no_noninteractive_tabindex (a lesson's text may scroll) -->
-      <div class="caption" aria-live={draft ? "off" : "polite"} tabindex={lesson ? 0 : undefined} {@attach rewind}>
+      <div class="caption" aria-live={draft ? "off" : "polite"} tabindex={lesson ? 0 : undefined} {@attach scrollToTop}>
         {#if draft}
           {@render editor?.()}
         {:else if question}

@@ -61,7 +61,7 @@
 
   const frame = $derived(places.frame);
   const em = $derived(frame.em);
-  const hub = $derived(Math.max(2.5 * em, (frame.radius - frame.disc) * (operation?.path ? 0.44 : 0.52)));
+  const hubRadius = $derived(Math.max(2.5 * em, (frame.radius - frame.disc) * (operation?.path ? 0.44 : 0.52)));
   const snapshot = $derived(Math.floor(time));
   const answers = $derived((trace?.answers ?? []).filter(({ tick }) => tick <= snapshot));
   const yes = $derived(answers.filter(({ ok }) => ok));
@@ -78,7 +78,7 @@
       if (!to || peer === operation.coordinator) return [];
       const answer = answers.find((answer) => answer.peer === peer);
       const state = answer ? (answer.ok ? "yes" : "no") : snapshot >= trace.since + 2 ? "silent" : "open";
-      const connector = connectorPath(frame, from, to, hub + (0.6 + 0.5 * (i % 2)) * em);
+      const connector = connectorPath(frame, from, to, hubRadius + (0.6 + 0.5 * (i % 2)) * em);
       const messages = trace.messages.flatMap(({ sent, arrives, source, target }) => {
         if ((source !== peer && target !== peer) || sent >= time || time >= (arrives ?? sent + 1)) return [];
         const share = (time - sent) / ((arrives ?? sent + 1) - sent);
@@ -133,10 +133,10 @@
     const words = operation ? requestOf(operation).split(" ") : [];
     return !seats && words.length > 2 ? [words.slice(0, 2).join(" "), words.slice(2).join(" ")] : [words.join(" ")];
   });
-  const operationSize = $derived(Math.min(...requestLines.map((text) => fits(text, 1.4 * hub, 1.15 * em))));
+  const operationSize = $derived(Math.min(...requestLines.map((text) => fits(text, 1.4 * hubRadius, 1.15 * em))));
   /** Whether the request would be too small to read. It is then left out, since the caption has it too. */
   const small = $derived(operationSize < MIN_TEXT);
-  const seat = $derived(Math.min(1.5 * em, hub * (small ? 0.4 : 0.3)));
+  const seat = $derived(Math.min(1.5 * em, hubRadius * (small ? 0.4 : 0.3)));
 </script>
 
 {#snippet line(whole: string, y: number, kind: string, wide = inside, most = em)}
@@ -145,7 +145,7 @@
 {/snippet}
 
 {#snippet count({ figure, words, color }: SceneFigure)}
-  <text style:fill={color} font-size={fits(figure, 2 * hub, Math.min(2.6 * em, hub * 0.55))}>{figure}</text>
+  <text style:fill={color} font-size={fits(figure, 2 * hubRadius, Math.min(2.6 * em, hubRadius * 0.55))}>{figure}</text>
   {@render line(words, 1.6 * em, "quiet")}
 {/snippet}
 
@@ -184,19 +184,19 @@
       <!-- A routed request has no tip. It would cover the first hop, which already shows where the request entered. -->
       {#if place && !operation.path?.length && !hasMark}
         {@const [a, b, tip] = [-0.28, 0.28, 0].map((by, i) =>
-          polar({ cx: 0, cy: 0 }, place.shown + by, i < 2 ? hub * 0.95 : frame.radius - place.r - 0.9 * em),
+          polar({ cx: 0, cy: 0 }, place.shown + by, i < 2 ? hubRadius * 0.95 : frame.radius - place.r - 0.9 * em),
         )}
         <path class="bubble" d="M{a!.x} {a!.y}L{tip!.x} {tip!.y}L{b!.x} {b!.y}Z" />
       {/if}
-      <circle class="bubble" r={hub} />
+      <circle class="bubble" r={hubRadius} />
       {#each small ? [] : requestLines as text, i (i)}
-        {@const y = -hub * (seats ? 0.48 : 0.1) - (requestLines.length - 1 - i) * 1.15 * operationSize}
+        {@const y = -hubRadius * (seats ? 0.48 : 0.1) - (requestLines.length - 1 - i) * 1.15 * operationSize}
         <text class="request" {y} font-size={operationSize}>{text}</text>
       {/each}
       {#each { length: seats } as _, i (i)}
         {@const x = (i - (seats - 1) / 2) * 2.5 * seat}
         {@const answer = yes[i] ?? (yes.length ? undefined : answers[i])}
-        {@const y = small ? -0.25 * hub : 0}
+        {@const y = small ? -0.25 * hubRadius : 0}
         <circle class="seat" class:yes={answer?.ok} class:no={answer && !answer.ok} cx={x} cy={y} r={seat} />
         {#if answer}<text
             class="voter"
@@ -215,13 +215,17 @@
         class:value={good && answerOf(operation) !== null}
         class:bad={over && !good}
         class:stale={isStale && good}
-        y={hub * (seats ? 0.66 : small ? 0.12 : 0.32)}
-        font-size={Math.max(MIN_TEXT, fits(words, 1.4 * hub, Math.min(1.15 * em, 0.38 * hub)))}
+        y={hubRadius * (seats ? 0.66 : small ? 0.12 : 0.32)}
+        font-size={Math.max(MIN_TEXT, fits(words, 1.4 * hubRadius, Math.min(1.15 * em, 0.38 * hubRadius)))}
       >
         {words}
       </text>
       {#if isStale && !seats && !small}
-        <text class="stale" y={0.66 * hub} font-size={Math.max(MIN_TEXT, fits("an old value", 1.2 * hub, 0.8 * em))}>
+        <text
+          class="stale"
+          y={0.66 * hubRadius}
+          font-size={Math.max(MIN_TEXT, fits("an old value", 1.2 * hubRadius, 0.8 * em))}
+        >
           an old value
         </text>
       {/if}
@@ -229,8 +233,8 @@
       {@render count(figure)}
     {:else if key}
       {@const n = Math.max(key.replicas.length, holders.length)}
-      {@const size = Math.min(1.5 * em, (1.6 * hub) / n / 1.35)}
-      {@render line(key.key, -1.7 * em, "request", 1.6 * hub, 1.2 * em)}
+      {@const size = Math.min(1.5 * em, (1.6 * hubRadius) / n / 1.35)}
+      {@render line(key.key, -1.7 * em, "request", 1.6 * hubRadius, 1.2 * em)}
       {#each { length: n } as _, i (i)}
         <rect
           class="copy"
@@ -247,7 +251,7 @@
     {:else if fault}
       <g class="fault" style:--color={iconColor(fault.does)}>
         <path class="sign" d={iconPath(fault.does)} transform="translate(0 {-2.4 * em}) scale({0.14 * em})" />
-        <text font-size={fits(fault.label || fault.title, 1.6 * hub, 2.2 * em)} y={0.7 * em}>
+        <text font-size={fits(fault.label || fault.title, 1.6 * hubRadius, 2.2 * em)} y={0.7 * em}>
           {fault.label || fault.title.toLowerCase()}
         </text>
         {#if fault.label}{@render line(fault.title.toLowerCase(), 2 * em, "quiet")}{/if}

@@ -51,13 +51,15 @@
   const NEW_TICKS = 15;
   /** If the peer of a scene sends more messages than this in a tick, they are not labelled. */
   const MAX_LABELLED = 2;
+  /** The value in `fates` of a message that arrives in the next tick. */
+  const FATE_ARRIVES = 0;
 
   const shown = $derived(run.shown!);
   const named = (kind: Highlight["kind"]) => highlightsOf(step, kind);
-  const here = (peer: number) => side === null || side.includes(peer);
+  const isOnThisSide = (peer: number) => side === null || side.includes(peer);
   const operations = $derived(
     run.operations.filter(
-      ({ transaction, coordinator }) => named("operation").includes(String(transaction)) && here(coordinator),
+      ({ transaction, coordinator }) => named("operation").includes(String(transaction)) && isOnThisSide(coordinator),
     ),
   );
   const operation = $derived(operations[0] ?? null);
@@ -67,16 +69,16 @@
     // The trace of users' code has what each replica did with its copy, which need not be what it has answered.
     return run.node && operation!.replies ? { ...found, answers: answersOf(operation!) } : found;
   });
-  function answersOf(one: OperationView): ReplicaAnswer[] {
-    return votes(one).flatMap((vote, i) =>
-      vote === "waiting" || vote === "late" ? [] : { tick: shown.tick - 1, peer: one.replicas[i]!, ok: vote !== "no" },
+  function answersOf(op: OperationView): ReplicaAnswer[] {
+    return votes(op).flatMap((vote, i) =>
+      vote === "waiting" || vote === "late" ? [] : { tick: shown.tick - 1, peer: op.replicas[i]!, ok: vote !== "no" },
     );
   }
   /** null also in the replay of a log, which does not contain the copies. */
   const key = $derived(
     (!run.unknown.has("keys") && run.keys.find(({ key }) => key === (operation?.key ?? named("key")[0]))) || null,
   );
-  const holders = $derived(key ? [...key.holders, ...key.stale].filter(here) : []);
+  const holders = $derived(key ? [...key.holders, ...key.stale].filter(isOnThisSide) : []);
   const isDown = (peer: PeerView | undefined) => peer !== undefined && (!isUp(peer) || peer.suspected_by > 0);
   /** Crashed or suspected peers of the scene. */
   const victims = $derived(
@@ -97,7 +99,7 @@
     });
   }
   const observers = $derived(
-    shown.peers.filter((peer) => peer.state === "member" && here(peer.peer)).map(({ peer }) => peer),
+    shown.peers.filter((peer) => peer.state === "member" && isOnThisSide(peer.peer)).map(({ peer }) => peer),
   );
   const others = $derived(observers.filter((peer) => !victims.includes(peer)));
   /** Who has noticed the crashes of the scene. In a large group, it names only some peers that crashed in one tick. */
@@ -105,11 +107,11 @@
     const named = victims.map((peer) => shown.peers[peer - 1]!);
     if (operation || side || !run.has.lists || !named.length || named.some(({ state }) => state !== "failed"))
       return null;
-    const alike = shown.peers.filter(({ state, since }) => state === "failed" && since === named[0]!.since);
-    return findDetection(shown, isLarge ? alike : named, run.info!);
+    const crashedTogether = shown.peers.filter(({ state, since }) => state === "failed" && since === named[0]!.since);
+    return findDetection(shown, isLarge ? crashedTogether : named, run.info!);
   });
   /** The observers that suspect all peers of the scene, if these have not crashed. */
-  const aware = $derived.by(() => {
+  const suspectingCount = $derived.by(() => {
     if (!victims.length || operation) return 0;
     if (!isLarge) return others.filter((peer) => suspectedBy(peer).length === victims.length).length;
     return Math.min(...victims.map((peer) => shown.peers[peer - 1]!.suspected_by));
@@ -117,7 +119,7 @@
   /** In a lesson about the members, the peer that has just started, and that the others have to learn about. */
   const newcomer = $derived.by(() => {
     const peer = shown.peers[Number(named("peer")[0]) - 1];
-    const isNew = peer && isUp(peer) && shown.tick - peer.since <= NEW_TICKS && others.some((one) => one !== peer.peer);
+    const isNew = peer && isUp(peer) && shown.tick - peer.since <= NEW_TICKS && others.some((id) => id !== peer.peer);
     return isLesson && isNew && run.has.lists && !key && !operation && !side ? peer : null;
   });
   /** More operations of one tick than this are shown as a number. */
@@ -149,9 +151,9 @@
         color: "var(--text)",
       };
     }
-    if (aware && !detection)
+    if (suspectingCount && !detection)
       return {
-        figure: `${aware} of ${others.length}`,
+        figure: `${suspectingCount} of ${others.length}`,
         words: `suspect ${victims.length > 1 ? "them" : "it"}`,
         color: doubt,
       };
@@ -165,7 +167,7 @@
   });
 
   const alive = $derived.by((): SceneFigure => {
-    const leaders = leadersOf(shown, run.role)?.filter(here);
+    const leaders = leadersOf(shown, run.role)?.filter(isOnThisSide);
     if (leaders?.length === 1)
       return {
         figure: `peer ${leaders[0]}`,
@@ -225,10 +227,10 @@
     if (!whole) return null;
     const copies = whole.copies.filter(
       ({ peer, state }) =>
-        here(peer) && state !== "gone" && (state !== "missing" || named("peer").includes(String(peer))),
+        isOnThisSide(peer) && state !== "gone" && (state !== "missing" || named("peer").includes(String(peer))),
     );
     const hasSucceeded = operation?.outcome === "success" && copies.every(({ state }) => state === "newest");
-    const areTelling = isLesson && run.has.ring && !hasSucceeded && !(isNarrow && run.cells);
+    const showsValues = isLesson && run.has.ring && !hasSucceeded && !(isNarrow && run.cells);
     // The arc reaches a crashed replica that is still asked, and a new one once the scene is about it.
     const isOnArc = (copy: Copy) =>
       copy.state === "gone" || (whole.replicas.includes(copy.peer) && copies.includes(copy));
@@ -236,8 +238,8 @@
     return {
       ...whole,
       replicas,
-      copies: (trace || run.hasLook) && !areTelling ? [] : copies,
-      repairs: trace ? [] : whole.repairs.filter(({ target }) => here(target)),
+      copies: (trace || run.hasLook) && !showsValues ? [] : copies,
+      repairs: trace ? [] : whole.repairs.filter(({ target }) => isOnThisSide(target)),
     };
   });
 
@@ -253,7 +255,7 @@
   }
   const appearances = $derived(
     run.withNode(states).map((appearance, i) => ({
-      ...(here(i + 1) ? appearance : states[i]!),
+      ...(isOnThisSide(i + 1) ? appearance : states[i]!),
       note: note(i + 1, appearance),
       ...requestAt(i + 1),
       isFaded:
@@ -267,8 +269,8 @@
     const known = named("peer")
       .map(Number)
       .filter((peer) => !victims.includes(peer));
-    const [one, ...more] = known.length ? known : bridges;
-    return operation?.coordinator ?? (more.length ? null : (one ?? null));
+    const [first, ...more] = known.length ? known : bridges;
+    return operation?.coordinator ?? (more.length ? null : (first ?? null));
   });
   /** The active faults, except for a partition, which has its own rings. */
   const faults = $derived(
@@ -295,16 +297,16 @@
     const { kinds, sources, targets, fates, every, membership } = shown.messages;
     const plays = (i: number) =>
       (!highlighted.size || highlighted.has(sources[i]!) || highlighted.has(targets[i]!)) &&
-      !(fates[i] && onLinks.some(({ does }) => does === "cuts"));
+      !(fates[i] !== FATE_ARRIVES && onLinks.some(({ does }) => does === "cuts"));
     const gossip = kinds.flatMap((kind, i) =>
-      (run.node || roleOf(kind) === "gossip") && here(sources[i]!) && plays(i) ? [i] : [],
+      (run.node || roleOf(kind) === "gossip") && isOnThisSide(sources[i]!) && plays(i) ? [i] : [],
     );
-    const some = <T,>(column: readonly T[]) => gossip.map((i) => column[i]!);
+    const pick = <T,>(column: readonly T[]) => gossip.map((i) => column[i]!);
     return {
-      kinds: some(kinds),
-      sources: some(sources),
-      targets: some(targets),
-      fates: some(fates),
+      kinds: pick(kinds),
+      sources: pick(sources),
+      targets: pick(targets),
+      fates: pick(fates),
       every,
       membership: gossip.filter((i) => i < membership).length,
     };
@@ -316,9 +318,11 @@
   const labelled = $derived.by(() => {
     if (!isLesson || run.node?.ring_size || (operation && (operation.ended === null || isNarrow))) return [];
     const { kinds, sources, targets, fates } = shown.messages;
-    const isTelling = (kind: string) => (run.node ? run.node.messages.includes(kind) : /^(join-|goodbye)/.test(kind));
+    const getsLabel = (kind: string) => (run.node ? run.node.messages.includes(kind) : /^(join-|goodbye)/.test(kind));
     const sent = kinds.flatMap((text, i) =>
-      sources[i] === chosen && !fates[i] && isTelling(text) ? { source: chosen!, target: targets[i]!, text } : [],
+      sources[i] === chosen && fates[i] === FATE_ARRIVES && getsLabel(text)
+        ? { source: chosen!, target: targets[i]!, text }
+        : [],
     );
     return sent.length > MAX_LABELLED ? [] : sent;
   });

@@ -32,7 +32,7 @@ export function splitCaption(text: string, form: Lesson["form"]): [headline: str
 
 /** Return the targets of a step's highlights of one kind, such as `["3", "5"]` for "peer". */
 export const highlightsOf = ({ highlights }: LessonStep, kind: Highlight["kind"]): string[] =>
-  highlights.filter((one) => one.kind === kind).map(({ what }) => what);
+  highlights.filter((highlight) => highlight.kind === kind).map(({ what }) => what);
 
 /**
  * Return a step for the moment that answers the question of step `index`, or null if it has no prediction. Its
@@ -42,8 +42,8 @@ export function outcomeOf(steps: readonly LessonStep[], index: number): LessonSt
   const [step, ...later] = steps.slice(index);
   if (!step?.question || step.hunt) return null;
   const tick = step.question.decided ?? later[0]?.tick ?? step.tick;
-  const telling = later.find((one) => one.tick >= tick && !one.hunt) ?? step;
-  return telling.tick === tick ? { ...telling } : { ...telling, tick, since: null, values: [], carrier: null };
+  const revealing = later.find((next) => next.tick >= tick && !next.hunt) ?? step;
+  return revealing.tick === tick ? { ...revealing } : { ...revealing, tick, since: null, values: [], carrier: null };
 }
 
 /** Select the scene's first highlighted key and operation in `run`. */
