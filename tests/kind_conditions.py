@@ -81,7 +81,7 @@ def conditions(package: Path = PACKAGE) -> Iterator[tuple[str, int]]:
     for name, node in _nodes(package):
         if name.startswith(_ELSEWHERE):
             continue
-        yield from ((name, one.lineno) for one in _tested(node) if _asks_kind(one))
+        yield from ((name, tested.lineno) for tested in _tested(node) if _asks_kind(tested))
         match node:
             case ast.Attribute(ctx=ast.Load()) if node.attr in _KIND_FLAGS:
                 yield name, node.lineno
@@ -92,7 +92,7 @@ def conditions(package: Path = PACKAGE) -> Iterator[tuple[str, int]]:
 def flag_conditions(package: Path = PACKAGE) -> Iterator[tuple[str, int]]:
     """Yield the file and the line of each condition on a flag of `Capabilities`."""
     for name, node in _nodes(package):
-        yield from ((name, one.lineno) for one in _tested(node) if _asks_flag(one))
+        yield from ((name, tested.lineno) for tested in _tested(node) if _asks_flag(tested))
 
 
 def by_package(found: Iterable[tuple[str, int]]) -> Counter[str]:
@@ -103,7 +103,7 @@ def by_package(found: Iterable[tuple[str, int]]) -> Counter[str]:
 if __name__ == "__main__":
     top = Path(sys.argv[1]) if sys.argv[1:] else PACKAGE
     both = {"the kind": sorted(conditions(top)), "flags": sorted(flag_conditions(top))}
-    for file, line in (one for found in both.values() for one in found):
+    for file, line in (location for found in both.values() for location in found):
         print(f"{file}:{line}: {(top / file).read_text('utf-8').splitlines()[line - 1].strip()}")
     for what, found in both.items():
         print(dict(by_package(found)))

@@ -88,18 +88,22 @@ def layer(module: str) -> str:
     return module.split(".")[1] if module.startswith("ringscope.") else ""
 
 
-def test_every_part_has_its_layer() -> None:
+def test_every_module_belongs_to_a_layer() -> None:
     assert {layer(module) for module in MODULES} == {"", *LAYERS}
 
 
 def imports() -> Iterator[tuple[str, str]]:
     """Each module under `ringscope` with each that it imports."""
-    return ((one, other) for one in MODULES if layer(one) for other in sorted(imported(one)))
+    return (
+        (module, other) for module in MODULES if layer(module) for other in sorted(imported(module))
+    )
 
 
-def test_imports_point_one_way() -> None:
+def test_no_module_imports_a_higher_layer() -> None:
     above = {name: LAYERS[place + 1 :] for place, name in enumerate(LAYERS)}
-    assert [(one, other) for one, other in imports() if layer(other) in above[layer(one)]] == []
+    assert [
+        (module, other) for module, other in imports() if layer(other) in above[layer(module)]
+    ] == []
 
 
 def server_layer(module: str) -> int:
@@ -109,8 +113,10 @@ def server_layer(module: str) -> int:
 
 
 def test_imports_within_the_server_point_one_way() -> None:
-    within = ((one, other) for one, other in imports() if layer(one) == "server")
-    assert [(one, other) for one, other in within if server_layer(other) > server_layer(one)] == []
+    within = ((module, other) for module, other in imports() if layer(module) == "server")
+    assert [
+        (module, other) for module, other in within if server_layer(other) > server_layer(module)
+    ] == []
 
 
 def test_no_files_import_each_other_in_a_circle() -> None:
@@ -125,12 +131,12 @@ def test_no_files_import_each_other_in_a_circle() -> None:
 @pytest.mark.parametrize(
     ("package", "users"), [("benchmarks", {"cli"}), ("grader", {"cli", "server", "notebook"})]
 )
-def test_only_the_edge_knows(package: str, users: set[str]) -> None:
+def test_package_is_imported_only_by_its_allowed_layers(package: str, users: set[str]) -> None:
     found = {layer(module) for module in MODULES if package in map(layer, imported(module))}
     assert found == users | {package}
 
 
-def test_the_grader_is_entered_by_its_door() -> None:
+def test_other_layers_do_not_import_from_submodules_of_the_grader() -> None:
     for module in MODULES:
         if layer(module) != "grader":
             froms = [n.module for n in nodes(module) if isinstance(n, ast.ImportFrom)]
@@ -139,7 +145,7 @@ def test_the_grader_is_entered_by_its_door() -> None:
 
 
 @pytest.mark.parametrize("door", ["ringscope.grader", "ringscope.intake"])
-def test_a_lazy_door_gives_the_names_that_the_type_checker_sees(door: str) -> None:
+def test_lazy_package_exports_the_names_that_the_type_checker_sees(door: str) -> None:
     package = import_module(door)
     imports = [node for node in nodes(door) if isinstance(node, ast.ImportFrom)]
     homes = {alias.name: node.module for node in imports for alias in node.names}
@@ -158,19 +164,19 @@ def impurities(module: str) -> Iterator[str]:
             yield f"{node.attr} in line {node.lineno}"
 
 
-def test_a_run_knows_no_clock_no_socket_and_no_other_chance() -> None:
+def test_simulation_layers_use_no_clock_socket_or_outside_randomness() -> None:
     pure = (module for module in MODULES if layer(module) in PURE and module != TIMED)
     pure = (module for module in pure if not module.startswith(VIRTUAL))
     assert [(module, found) for module in pure for found in impurities(module)] == []
 
 
-def test_what_runs_inside_a_program_imports_nothing_of_ringscope() -> None:
+def test_guest_modules_import_nothing_from_ringscope() -> None:
     guest = [module for module in MODULES if module.startswith(VIRTUAL[0])]
     assert guest
-    assert [one for module in guest for one in imported(module) if layer(one)] == []
+    assert [name for module in guest for name in imported(module) if layer(name)] == []
 
 
-def test_no_pattern_repeats_a_group_possessively() -> None:
+def test_no_regular_expression_repeats_a_group_possessively() -> None:
     """Before 3.11.5, Python lets `(?:,\\d)*+` match a lone comma.  `(?>(?:,\\d)*)` is right."""
     texts = ((module, node) for module in MODULES for node in nodes(module))
     assert not [
@@ -187,17 +193,17 @@ SYSTEM_QUESTION = (
 )
 
 
-def test_only_one_package_asks_on_which_system_it_runs() -> None:
+def test_only_the_system_package_checks_the_operating_system() -> None:
     texts = ((module, path.read_text("utf-8")) for module, path in MODULES.items())
     asking = {module for module, text in texts if re.search(SYSTEM_QUESTION, text)}
     assert {*map(layer, asking)} == {"system"}, asking
 
 
-def test_the_system_needs_only_the_standard_library() -> None:
-    others = {one for module in MODULES if layer(module) == "system" for one in imported(module)}
-    assert {one.split(".")[0] for one in others} - sys.stdlib_module_names == {"ringscope"}
+def test_system_package_imports_only_the_standard_library() -> None:
+    others = {name for module in MODULES if layer(module) == "system" for name in imported(module)}
+    assert {name.split(".")[0] for name in others} - sys.stdlib_module_names == {"ringscope"}
 
 
-def test_only_the_edge_of_the_server_knows_eventlet() -> None:
+def test_only_one_server_module_imports_eventlet() -> None:
     [user] = [m for m in MODULES if "eventlet" in {other.split(".")[0] for other in imported(m)}]
     assert layer(user) == "server"

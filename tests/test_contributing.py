@@ -165,7 +165,7 @@ def test_the_recipes_fit_the_code() -> None:
 
 
 @pytest.mark.slow
-def test_what_they_add_works(copy: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_features_added_by_the_recipes_work(copy: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("NUMBA_DISABLE_JIT", "1")  # compiling takes longer than these small runs
     python(copy, "-c", "import ringscope as rs\n" + "".join(USES.values()))
 
@@ -189,7 +189,7 @@ for page in tool["PAGES"]:
 
 
 @pytest.mark.release
-def test_they_end_with_the_tests_green(copy: Path) -> None:
+def test_lint_and_tests_pass_after_following_the_recipes(copy: Path) -> None:
     # Without a compiler, only the new kernels are compiled: the copy has the others' machine code.
     compiles = "from ringscope.cli import main; main(['compile'])"
     python(copy, "-c", f"import os; os.environ['CC'] = 'false'; {compiles}")

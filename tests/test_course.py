@@ -70,7 +70,9 @@ class Rejections:
 @pytest.mark.slow
 @pytest.mark.parametrize("name", OTHERS)
 @pytest.mark.parametrize("seed", [SEED, 1])
-def test_other_scenarios_begin_with_a_comment_and_get_its_score(name: str, seed: int) -> None:
+def test_other_scenarios_get_the_score_stated_in_their_opening_comment(
+    name: str, seed: int
+) -> None:
     scenario = load_scenario(shipped()[name])
     assert scenario.text.startswith("# ")
     stated = re.search(r"^# Scores: create (\d)/3", scenario.text, re.MULTILINE)

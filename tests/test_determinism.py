@@ -102,7 +102,9 @@ def test_another_process_computes_the_same_run(
     assert output.strip() == digest(scenario)
 
 
-def test_the_run_is_eventful(scenario: Scenario) -> None:
+def test_sample_scenario_exercises_many_faults_and_has_no_rejected_action(
+    scenario: Scenario,
+) -> None:
     events = events_of(scenario)
     begun = {type(event.fault) for event in events if isinstance(event, FaultBegan)}
     assert begun >= {Churn, Clog, Delay, Drop, Duplicate, Flap, Partition, Pause, Reorder, Slow}
@@ -116,7 +118,7 @@ def test_seeds_make_different_runs(scenario: Scenario) -> None:
 
 
 @pytest.mark.slow
-def test_looking_changes_nothing(scenario: Scenario) -> None:
+def test_taking_snapshots_does_not_change_the_events(scenario: Scenario) -> None:
     watched = Cluster(scenario)
     events: list[AnyEvent] = []
     while not watched.finished:
@@ -132,7 +134,7 @@ def test_without_a_trace_only_the_message_events_are_missing(scenario: Scenario)
 
 
 @pytest.mark.slow
-def test_a_session_by_hand_replays_from_its_actions(scenario: Scenario) -> None:
+def test_interactive_session_replays_from_its_actions(scenario: Scenario) -> None:
     live = Cluster(scenario)
     events: list[AnyEvent] = []
     done = []
@@ -149,15 +151,15 @@ def test_a_session_by_hand_replays_from_its_actions(scenario: Scenario) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", sorted(set(shipped()) - {"large-group"}))
-def test_many_ticks_at_once_are_the_same_as_one_by_one(name: str) -> None:
+def test_advancing_many_ticks_at_once_equals_stepping_tick_by_tick(name: str) -> None:
     """Also when somebody looks in between."""
     scenario = load_scenario(shipped()[name])
-    one, other = Cluster(scenario, trace=False), Cluster(scenario, trace=False)
-    while not one.finished:
-        events = one.advance(min(one.tick + 150, one.ticks))
-        for tick in range(other.tick, one.tick):
+    batched, other = Cluster(scenario, trace=False), Cluster(scenario, trace=False)
+    while not batched.finished:
+        events = batched.advance(min(batched.tick + 150, batched.ticks))
+        for tick in range(other.tick, batched.tick):
             there = other.step()
             here = [event for event in events if event.tick == tick]
             assert here == there
-        assert one.snapshot() == other.snapshot()
-        assert state_hash(one) == state_hash(other)
+        assert batched.snapshot() == other.snapshot()
+        assert state_hash(batched) == state_hash(other)

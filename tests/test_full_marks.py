@@ -30,7 +30,7 @@ def test_the_points_of_the_course_add_up() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", POINTS)
-def test_full_marks(name: str) -> None:
+def test_course_scenario_gets_full_marks_with_many_seeds(name: str) -> None:
     scenario = load_scenario(TESTCASES / f"{name}.conf")
     for seed in range(1, 201 if scenario.drop_messages else 31):
         log = DebugLog(store=scenario.crud_test is not None)

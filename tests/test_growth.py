@@ -68,7 +68,7 @@ def why_failed(folder: Path, text: str) -> str:
         (lambda: {"log": []}, lambda state, entry: state["log"].append(entry)),
     ],
 )
-def test_the_snapshots_of_a_node_whose_attribute_grows(empty, grow):
+def test_snapshots_of_a_growing_node_attribute_take_linear_time(empty, grow):
     class Hoarder(rs.Node):
         def start(self):
             self.state = empty()
@@ -87,7 +87,7 @@ def test_the_snapshots_of_a_node_whose_attribute_grows(empty, grow):
 
 
 @pytest.mark.slow
-def test_the_page_and_story_of_crowds_that_write_one_key():
+def test_saving_a_run_with_many_writes_to_one_key_takes_linear_time():
     def crowds(count):
         save(conf([f"UPDATE k v{number}" for number in range(count)], per_tick=9))
 
@@ -95,7 +95,7 @@ def test_the_page_and_story_of_crowds_that_write_one_key():
         assert_linear(crowds, 100)
 
 
-def test_the_check_of_many_reads_at_once():
+def test_checking_many_concurrent_reads_takes_linear_time():
     def check(count):
         reads = [Call(number, 1, "read", "v", 10, 12, "success") for number in range(1, count)]
         create = Call(count, 1, "create", "v", 11, 14, "success")
@@ -108,9 +108,11 @@ def test_the_check_of_many_reads_at_once():
 @pytest.mark.parametrize(
     ("lines", "before"), [(["UPDATE k w"], "AT 18 DROP 1\n"), (["UPDATE k w", "CREATE k x"], "")]
 )
-def test_why_many_operations_failed(tmp_path, lines, before):
+def test_explaining_many_failed_operations_takes_linear_time(tmp_path, lines, before):
     def explain(count):
-        spread = [line for one in lines * count for line in (one, *["READ k"] * 2 * (not before))]
+        spread = [
+            line for action in lines * count for line in (action, *["READ k"] * 2 * (not before))
+        ]
         assert why_failed(tmp_path, conf(spread, before=before)).count("Why did") >= count // 2
 
     assert_linear(explain, 30)
@@ -123,7 +125,7 @@ def test_a_saved_run_without_operations_is_computed_once():
 
 
 @pytest.mark.slow
-def test_faults_that_wait_for_their_message():
+def test_many_faults_on_single_messages_take_linear_time():
     seeds = iter(range(3))  # a text that was parsed before would come from the cache
 
     def play(count: int) -> None:

@@ -90,9 +90,7 @@ def result(copy: Path, monkeypatch: pytest.MonkeyPatch) -> Result:
 
 
 @pytest.mark.slow
-def test_an_edited_kernel_or_constant_replaces_the_compiled_one_in_its_callers(
-    copy: Path, result: Result
-) -> None:
+def test_editing_a_kernel_or_constant_recompiles_its_callers(copy: Path, result: Result) -> None:
     assert result(step=1, times=2) == "21"
     assert result(step=1, times=3) == "31"
     assert result(step=5, times=3) == "35"
@@ -111,12 +109,12 @@ def test_an_edited_kernel_or_constant_replaces_the_compiled_one_in_its_callers(
     ],
     ids=["a full disk", "a folder of somebody else"],
 )
-def test_what_cannot_be_kept_is_compiled_all_the_same(result: Result, trouble: str) -> None:
+def test_kernel_is_compiled_even_if_caching_fails(result: Result, trouble: str) -> None:
     assert result(trouble, step=1, times=2) == "21"
 
 
 @pytest.mark.slow
-def test_who_waits_for_the_first_run_is_told_why_and_at_a_terminal_how_far(result: Result) -> None:
+def test_first_compilation_prints_a_notice_and_shows_progress_at_a_terminal(result: Result) -> None:
     notice = "Compiling kernels, for the first run only. This may take a minute."
     assert result(TOLD, step=2, times=2).splitlines() == [notice, "22"]
     shown = [line for line in result(AT_A_TERMINAL, step=1, times=2).splitlines() if line.strip()]
@@ -125,20 +123,20 @@ def test_who_waits_for_the_first_run_is_told_why_and_at_a_terminal_how_far(resul
 
 
 @pytest.mark.slow
-def test_a_read_only_package_without_a_home_uses_what_was_compiled(result: Result) -> None:
+def test_read_only_package_without_a_home_folder_uses_the_compiled_kernels(result: Result) -> None:
     result(step=1, times=2)
     assert result(AT_A_TERMINAL + READ_ONLY + NO_HOME, step=1, times=2) == "21"
 
 
 @pytest.mark.slow
-def test_numbas_setting_chooses_the_folder(
+def test_numba_cache_dir_chooses_the_cache_folder(
     result: Result, copy: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("NUMBA_CACHE_DIR", str(tmp_path / "chosen"))
     result(step=1, times=2)
     assert [*(tmp_path / "chosen").rglob("*.nbc")]
     assert not [*copy.rglob("*.nbc")]
-    longest = max(len(str(one.relative_to(tmp_path))) for one in tmp_path.rglob("*.nbc"))
+    longest = max(len(str(path.relative_to(tmp_path))) for path in tmp_path.rglob("*.nbc"))
     assert longest < 80, "Windows limits the whole path to 260 characters"
 
 
@@ -199,13 +197,13 @@ from ringscope.hunting import hunt
 
 
 @pytest.mark.slow
-def test_set_up_compiles_all_that_any_fault_needs() -> None:
+def test_setup_compiles_the_kernels_of_every_fault() -> None:
     done = subprocess.run([sys.executable, "-c", EVERY_FAULT], capture_output=True, text=True)
     assert done.returncode == 0, f"add this call to precompile.py: {done.stderr}"
 
 
 @pytest.mark.slow
-def test_machine_code_gets_no_arrays_of_another_kind() -> None:
+def test_kernel_works_on_arrays_of_another_type_or_layout() -> None:
     expected = draw_many(7, 0, 4).tolist()
     for block in np.zeros(8, np.int64)[::2], np.zeros(4, np.uint32), np.zeros(4, np.float64):
         _fill(block, 7, 0)
@@ -220,7 +218,7 @@ def test_machine_code_gets_no_arrays_of_another_kind() -> None:
         np.frombuffer(bytearray(33), np.int64, offset=1), [0], 1, None,
     ],
 )  # fmt: skip
-def test_the_extension_refuses_what_it_was_not_built_for(other: object) -> None:
+def test_extension_refuses_arguments_of_another_type(other: object) -> None:
     built = extension.find(_fill.digest, "i8[::1], i8, i8")
     if built is None:
         pytest.skip("no extension is built")
@@ -229,7 +227,7 @@ def test_the_extension_refuses_what_it_was_not_built_for(other: object) -> None:
         built(other, 7, 0)
 
 
-def test_a_kernel_that_gets_no_memory_raises_memory_error() -> None:
+def test_failed_allocation_in_a_kernel_raises_memory_error() -> None:
     rules = compile_effects([(1, Effect(copies=2**50))], np.arange(2))
     held = np.zeros((FIELDS, 0), np.int64)
     with pytest.raises(MemoryError):
@@ -285,7 +283,7 @@ def outer(x):
         ("def called", "# A comment.\ndef called", False),
     ],
 )
-def test_a_digest_changes_with_all_that_a_kernel_reads_and_with_nothing_else(
+def test_kernel_digest_changes_only_with_code_and_values_used_by_the_kernel(
     old: str, new: str, counts: bool
 ) -> None:
     def digest(source: str) -> str:

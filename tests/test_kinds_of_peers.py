@@ -41,7 +41,9 @@ def test_conditions_on_the_flags_of_capabilities_do_not_spread():
         ("a = Info(offered.uses_ring) if offered.gossip else None", 0, 0),
     ],
 )
-def test_what_counts_as_such_a_condition(tmp_path, line, on_kind, on_flags):
+def test_conditions_on_kind_and_on_flags_are_recognized_in_source_code(
+    tmp_path, line, on_kind, on_flags
+):
     (tmp_path / "module.py").write_text(line)
     assert len([*conditions(tmp_path)]) == on_kind
     assert len([*flag_conditions(tmp_path)]) == on_flags

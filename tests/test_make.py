@@ -45,7 +45,7 @@ class Checkout:
         for name in "make.py", "Makefile":
             shutil.copy(ROOT / name, folder)
         sources = *PINS, "pyproject.toml", "backend/ringscope/a.py", "frontend/src/a.ts"
-        stamps = (f".venv/{one}" for one in ("installed", "compiled", "test-installed"))
+        stamps = (f".venv/{name}" for name in ("installed", "compiled", "test-installed"))
         for name in *sources, PAGE, *stamps, ".venv/page-tested":
             self.write(name, "")
         self.write(".venv/pyvenv.cfg", f"command = python -m venv {folder / '.venv'}\n")
@@ -88,11 +88,11 @@ def checkout(tmp_path):
         ("requirements.txt", {"-r requirements.txt", "--editable .", "check-node", "compile"}),
     ],
 )
-def test_setup_repeats_what_depends_on_a_change_and_only_once(checkout, changed, repeated):
+def test_setup_repeats_only_the_steps_affected_by_a_change(checkout, changed, repeated):
     checkout.write(changed, "")
     calls = checkout.make("setup").calls
     assert len(calls) == len(repeated)
-    assert all(any(call.endswith(one) for call in calls) for one in repeated), calls
+    assert all(any(call.endswith(ending) for call in calls) for ending in repeated), calls
     assert checkout.make("setup").calls == []
 
 
@@ -112,7 +112,7 @@ def test_the_format_of_the_page_is_checked_after_an_edit_and_in_ci(checkout, is_
 
 @pytest.mark.slow
 @with_sh
-def test_node_is_installed_if_there_is_none(checkout):
+def test_nodejs_is_installed_if_missing(checkout):
     checkout.write("pyproject.toml", "")
     calls = checkout.make("installed", FAILING="npm").calls
     assert calls[-1].endswith("--require-hashes -r frontend/node-requirements.txt")
@@ -120,7 +120,7 @@ def test_node_is_installed_if_there_is_none(checkout):
 
 @pytest.mark.slow
 @with_sh
-def test_a_step_that_fails_stops_all_and_is_tried_again(checkout):
+def test_failing_step_stops_make_and_is_retried_next_time(checkout):
     checkout.write("backend/ringscope/a.py", "")
     for _ in range(2):
         done = checkout.make("run", FAILING="ringscope compile")
@@ -132,7 +132,7 @@ def test_a_step_that_fails_stops_all_and_is_tried_again(checkout):
 @pytest.mark.parametrize(
     "program", [(sys.executable, "make.py"), ("make", "-s", f"PYTHON={sys.executable}")]
 )
-def test_both_take_the_same_settings(checkout, program):
+def test_makefile_and_make_py_take_the_same_settings(checkout, program):
     served = checkout.make("run", "PLAY=partition", "PORT=8080", program=program)
     assert served.calls == ["ringscope serve --host 127.0.0.1 --port 8080 --demo partition"]
     tested = checkout.make("test", r"PYTEST=-k 'a or b' tests/r*.txt tests\why", program=program)
@@ -143,7 +143,7 @@ def test_both_take_the_same_settings(checkout, program):
 
 
 @with_sh
-def test_without_a_browser_the_other_tests_run_but_that_is_no_success(checkout):
+def test_make_test_without_a_browser_runs_the_other_tests_and_then_fails(checkout):
     done = checkout.make("test", FAILING="python -X utf8 tests/browser/chromium.py")
     assert done.calls[-1].endswith("--ignore=tests/browser")
     assert (done.returncode, "those in tests/browser were left out" in done.stderr) == (2, True)
@@ -151,7 +151,7 @@ def test_without_a_browser_the_other_tests_run_but_that_is_no_success(checkout):
 
 @with_sh
 @pytest.mark.parametrize("ending", ["Ctrl-C", "kill"])
-def test_run_ends_after_its_server_and_without_a_traceback(checkout, ending):
+def test_make_run_ends_after_its_server_and_without_a_traceback(checkout, ending):
     checkout.write(".venv/bin/ringscope", SERVER.format(sys.executable))
     pipes = dict.fromkeys(["stdin", "stdout", "stderr"], subprocess.PIPE)
     command = sys.executable, checkout.folder / "make.py", "run"
@@ -173,7 +173,7 @@ def test_run_ends_after_its_server_and_without_a_traceback(checkout, ending):
         ("home = /gone", "needs the Python in /gone"),
     ],
 )
-def test_an_environment_from_elsewhere_is_refused(checkout, notes, reason):
+def test_virtual_environment_created_elsewhere_is_refused(checkout, notes, reason):
     checkout.write(".venv/pyvenv.cfg", f"{notes}\n")
     done = checkout.make("run", **os.environ)
     assert (done.returncode, done.calls) == (2, [])
@@ -181,7 +181,7 @@ def test_an_environment_from_elsewhere_is_refused(checkout, notes, reason):
     assert done.stderr.endswith("delete .venv and try again.\n")
 
 
-def test_an_unknown_word_is_refused(checkout):
+def test_unknown_argument_is_refused(checkout):
     done = checkout.make("run", "PROT=80", **os.environ)
     assert (done.returncode, done.stderr.endswith("but not PROT=80.\n")) == (2, True)
 
@@ -195,7 +195,7 @@ def test_an_unknown_word_is_refused(checkout):
         ("win32 AMD64 win32", 13, "needs a 64-bit Python"),
     ],
 )
-def test_a_python_without_wheels_is_told_which_to_take(checkout, platform, minor, reason):
+def test_setup_refuses_a_python_without_wheels_and_gives_advice(checkout, platform, minor, reason):
     shutil.rmtree(checkout.folder / ".venv")
     pretend = (
         "import make, platform, sys, sysconfig; sysconfig.get_config_vars()\n"
@@ -208,13 +208,13 @@ def test_a_python_without_wheels_is_told_which_to_take(checkout, platform, minor
     assert not (checkout.folder / ".venv").exists()
 
 
-def test_an_old_python_can_read_it():
+def test_make_py_is_valid_python_3_6():
     ast.parse((ROOT / "make.py").read_text("utf-8"), feature_version=(3, 6))
 
 
 @pytest.mark.release
 @pytest.mark.parametrize(("name", "machine"), [("amd64", "x86_64"), ("arm64", "aarch64")])
-def test_it_knows_for_which_pythons_of_windows_the_pins_have_wheels(name, machine, tmp_path):
+def test_make_py_lists_the_windows_pythons_with_wheels_for_all_pins(name, machine, tmp_path):
     def has_wheels(minor):
         command = [
             find_uv_bin(), "pip", "install", "--dry-run", "--no-deps", "--only-binary", ":all:",

@@ -37,7 +37,7 @@ def test_generated_parts_are_up_to_date() -> None:
     ids=str,
 )
 @pytest.mark.posix("bash")
-def test_examples_print_what_is_shown(page: Path) -> None:
+def test_examples_print_the_output_shown_in_the_manual(page: Path) -> None:
     if "tests/cpp/solution -->" in TEXTS[page] and not any(map(shutil.which, ("g++", "clang++"))):
         pytest.skip("needs a C++ compiler")
     assert EXAMPLES["with_outputs"](TEXTS[page]) == TEXTS[page], f"make manual PAGES={page}"
@@ -65,7 +65,7 @@ def test_a_stale_output_is_renewed_and_a_failing_example_is_noticed() -> None:
 
 
 @pytest.mark.slow
-def test_what_is_said_of_dask_works() -> None:
+def test_dask_examples_of_the_manual_run() -> None:
     """With fewer seeds, and a small cluster."""
     from distributed import LocalCluster
 
@@ -105,7 +105,7 @@ def test_a_notebook_is_stale_when_a_result_changes(
     assert tool["is_stale"](path)
 
 
-def test_every_shipped_scenario_has_its_place_in_the_manual() -> None:
+def test_every_shipped_scenario_is_mentioned_in_the_manual() -> None:
     text = "".join(TEXTS[Path(f"docs/reference/{name}.md")] for name in ("scenarios", "faults"))
     assert [
         name for name in shipped() if f"{name}.conf" not in text and name not in COURSE_SCENARIOS
@@ -117,7 +117,7 @@ def test_the_architecture_names_packages_in_order_and_modules_that_exist() -> No
     rows = re.findall(r"^\| `(\w+)` \|.*\| `(.+)` \|$", text, re.M)
     packages = [package for package, _ in rows]
     assert packages == [layer for layer in LAYERS if layer in packages]
-    modules = [f"{package}/{module}" for package, one in rows for module in one.split("`, `")]
+    modules = [f"{package}/{module}" for package, cell in rows for module in cell.split("`, `")]
     for module in [*modules, *re.findall(f"`((?:{'|'.join(packages)})/[a-z_/]+)`", text)]:
         path = ROOT / "backend/ringscope" / module
         assert path.with_suffix(".py").exists() or (path / "__init__.py").exists(), module
@@ -126,7 +126,7 @@ def test_the_architecture_names_packages_in_order_and_modules_that_exist() -> No
 
 
 @pytest.mark.parametrize("page", PAGES, ids=str)
-def test_links_lead_somewhere(page: Path) -> None:
+def test_links_in_the_manual_have_existing_targets(page: Path) -> None:
     text = without_code((ROOT / page).read_text("utf-8"))
     for target, anchor in re.findall(r"\]\(([^)#:]*)#?([^):]*)\)", text):
         found = (ROOT / page.parent / target).resolve() if target else ROOT / page
@@ -142,7 +142,7 @@ def test_every_page_is_in_the_index_and_in_the_navigation_of_the_site() -> None:
     assert "](docs/README.md)" in TEXTS[Path("README.md")]
 
 
-def test_old_addresses_lead_somewhere() -> None:
+def test_redirects_of_the_manual_have_existing_targets() -> None:
     for old, places in runpy.run_path(str(DOCS / "tools/redirects.py"))["read_redirects"]().items():
         assert (DOCS / old).exists() != ("" in places), f"{old} either exists or has moved"
         for page, _, anchor in (place.partition("#") for place in places.values()):

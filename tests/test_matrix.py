@@ -100,7 +100,9 @@ class Doors:
         self._played: dict[str, dict] = {}
         given = {"node": peers.node, "membership": peers.membership}
         self.values = {name: value for name, value in given.items() if value}
-        self.options = [word for name, one in self.values.items() for word in (f"--{name}", one)]
+        self.options = [
+            word for name, value in self.values.items() for word in (f"--{name}", value)
+        ]
 
     def library(self, conf: str = "passed.conf", seed: int = SEED) -> rs.Run:
         return rs.run(conf, seed=seed, **self.values)
@@ -197,16 +199,18 @@ def seeds(doors: Doors) -> None:
 
 
 def why(doors: Doors) -> None:
-    asked = [word for name, one in doors.question.items() for word in (f"--{name}", one)]
+    asked = [word for name, value in doors.question.items() for word in (f"--{name}", value)]
     told = json.loads(doors.shell("why", *asked, "--seed", SEED, "--json").stdout)
-    query = "&".join(f"{name}={one}" for name, one in doors.question.items())
+    query = "&".join(f"{name}={value}" for name, value in doors.question.items())
     served = doors.rest(f"runs/{doors.played()['id']}/why?{query}")
-    named = {"what" if name == "operation" else name: one for name, one in doors.question.items()}
+    named = {
+        "what" if name == "operation" else name: value for name, value in doors.question.items()
+    }
     explanation = doors.run.why(**named)
     assert "What happened" in explanation._repr_html_()
     steps = [step.text for step in explanation.steps]
     assert steps
-    assert steps == [one["text"] for one in told["steps"]] == [s["text"] for s in served["steps"]]
+    assert steps == [step["text"] for step in told["steps"]] == [s["text"] for s in served["steps"]]
 
 
 def saved_page(doors: Doors) -> None:
@@ -255,7 +259,7 @@ def sweep(doors: Doors) -> None:
     columns, row = (line.split(",") for line in doors.shell("sweep", *options).stdout.split())
     scenario = doors.run.scenario
     RunInputs.of(scenario).play([traffic := rs.measures.traffic(scenario)], trace=True)
-    measured = {name: str(one) for name, one in traffic.result().items() if one is not None}
+    measured = {name: str(value) for name, value in traffic.result().items() if value is not None}
     assert measured.items() <= dict(zip(columns, row, strict=True)).items()
 
 
@@ -263,7 +267,7 @@ def verify(doors: Doors) -> None:
     module, played = import_module("ringscope.cli.run"), []
 
     def compare(*folders: Path, real=module.first_difference):
-        played.extend(rs.run(load_run(one / "events.jsonl")).id for one in folders)
+        played.extend(rs.run(load_run(folder / "events.jsonl")).id for folder in folders)
         return real(*folders)
 
     with pytest.MonkeyPatch.context() as patch:
@@ -312,7 +316,7 @@ def verdict(doors: Doors) -> None:
         graded = doors.shell("grade", *at, "--json", conf=conf)
         judged = doors.shell("run", *at, "--properties", "--json", conf=conf)
         many = doors.shell("run", "--properties", "--json", "--seeds", SEED, conf=conf)
-        codes = [one.exit_code for one in (graded, judged, many)]
+        codes = [result.exit_code for result in (graded, judged, many)]
         assert (expected, codes) == (expected, [int(expected != "passed")] * 3)
         grading = doors.rest("grade", scenario=expected, seed=SEED, wait=PATIENCE)
         junit = ElementTree.fromstring(doors.text(f"grade/{grading['job']}/junit.xml"))
@@ -320,13 +324,13 @@ def verdict(doors: Doors) -> None:
         assert outcomes == (expected,) * 3
         whole = doors.library(conf).verdict
         page = saved(doors.shell("export", "--format", "html", *at, conf=conf).stdout)
-        for one in (
+        for report in (
             json.loads(judged.stdout)[0],
             json.loads(many.stdout),
             doors.rest(f"runs/{doors.played(expected)['id']}/grade"),
             page["grades"][-1],
         ):
-            assert one["verdict"] == json.loads(msgspec.json.encode(whole))
+            assert report["verdict"] == json.loads(msgspec.json.encode(whole))
         assert (whole.outcome, whole.summary) == (expected, grading["summary"])
 
 
@@ -354,7 +358,9 @@ FEATURES = [
     Feature(link),
     Feature(serve, "serve"),
     Feature(debug, "debug", lambda offered: offered.writes_log),
-    Feature(membership, is_offered=lambda one: one.may_borrow_lists or one.needs_protocol),
+    Feature(
+        membership, is_offered=lambda offered: offered.may_borrow_lists or offered.needs_protocol
+    ),
 ]
 
 
@@ -376,8 +382,8 @@ def doors(request, tmp_path_factory):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("feature", FEATURES, ids=lambda one: one.check.__name__)
-def test_a_cell_works_or_is_a_declared_refusal(doors, feature):
+@pytest.mark.parametrize("feature", FEATURES, ids=lambda feature: feature.check.__name__)
+def test_feature_works_on_a_host_or_is_refused_as_its_capabilities_declare(doors, feature):
     refused = feature.check(doors)
     assert (refused is None) == feature.is_offered(doors.run.scenario.capabilities)
     if refused:
@@ -408,24 +414,24 @@ def test_the_grade_book_has_the_points_and_the_verdict_of_a_node(tmp_path, addit
 
 
 @pytest.mark.slow
-def test_every_host_has_a_row(tmp_path, monkeypatch):
+def test_every_host_has_a_row_in_the_feature_matrix(tmp_path, monkeypatch):
     write_code(tmp_path)
     monkeypatch.chdir(tmp_path)
     modules = pkgutil.iter_modules(hosts.__path__, f"{hosts.__name__}.")
-    defined = {one for module in modules for one in vars(import_module(module.name)).values()
-               if inspect.isclass(one) and issubclass(one, Host)}  # fmt: skip
+    defined = {member for module in modules for member in vars(import_module(module.name)).values()
+               if inspect.isclass(member) and issubclass(member, Host)}  # fmt: skip
     scenarios = (
-        rs.load(f"MAX_NNB: 5\n{one.settings}", **Doors(one, "").values) for one in HOSTS.values()
+        rs.load(f"MAX_NNB: 5\n{host.settings}", **Doors(host, "").values) for host in HOSTS.values()
     )
     assert {*map(hosts.host_class, scenarios)} == {h for h in defined if not inspect.isabstract(h)}
 
 
-def test_every_command_that_takes_a_run_has_a_column():
+def test_every_command_that_takes_a_run_has_a_column_in_the_feature_matrix():
     commands = {name: main.get_command(None, name) for name in COMMANDS}
     takes_run = {
         name
         for name, command in commands.items()
-        if {"conf", "confs", "node", "membership"} & {one.name for one in command.params}
+        if {"conf", "confs", "node", "membership"} & {param.name for param in command.params}
     }
     # Its `--conf` only says which scenario a foreign log is of.
-    assert takes_run - {"grade-log"} == {one.command for one in FEATURES} - {""}
+    assert takes_run - {"grade-log"} == {feature.command for feature in FEATURES} - {""}

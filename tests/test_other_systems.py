@@ -35,7 +35,7 @@ os.environ["EVENTLET_HUB"] = "poll"
 
 @pytest.mark.slow
 @pytest.mark.posix("the limits of macOS")
-def test_a_server_grades_though_its_limits_are_refused(
+def test_server_grades_even_if_the_system_refuses_resource_limits(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (tmp_path / "sitecustomize.py").write_text(LIKE_MACOS)
@@ -58,7 +58,9 @@ app.serve(token=sys.argv[2] or None)
 
 
 @pytest.mark.slow
-def test_only_a_server_for_one_person_leaves_the_usual_port_to_airplay(tmp_path: Path) -> None:
+def test_server_picks_another_port_if_the_default_is_busy_unless_a_token_is_set(
+    tmp_path: Path,
+) -> None:
     with socket.create_server(("127.0.0.1", 0)) as airplay:
         port = airplay.getsockname()[1]
         own, shared = (
@@ -85,12 +87,12 @@ def test_the_makefile_names_the_tools_of_the_environment_by_their_path() -> None
 def test_an_intel_mac_gets_the_last_numba_that_was_built_for_it(pins: str) -> None:
     mac = {"sys_platform": "darwin", "platform_machine": "x86_64"}
     lines = re.findall(r"(?m)^(numba==.*) \\$", (ROOT / pins).read_text())
-    [pin] = [one for one in map(Requirement, lines) if not one.marker or one.marker.evaluate(mac)]
+    [pin] = [req for req in map(Requirement, lines) if not req.marker or req.marker.evaluate(mac)]
     assert str(pin.specifier).startswith("==0.62.")
 
 
 @pytest.mark.skipif(not shutil.which("git"), reason="git is not installed")
-def test_git_for_windows_leaves_the_ends_of_lines_alone(tmp_path: Path) -> None:
+def test_git_for_windows_does_not_convert_line_endings(tmp_path: Path) -> None:
     shutil.copy(ROOT / ".gitattributes", tmp_path)
     (tmp_path / "script").write_bytes(b"true\n")
     for command in ("init", "add .", "checkout-index --prefix=copy/ script"):

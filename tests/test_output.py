@@ -65,7 +65,7 @@ def shell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Shell:
     ],
 )
 @pytest.mark.slow
-def test_notes_are_kept_and_an_older_output_is_replaced(shell: Shell, command: str) -> None:
+def test_user_file_is_kept_and_an_older_output_is_replaced(shell: Shell, command: str) -> None:
     assert shell(*command.format("notes").split()) == 2
     assert Path("notes").read_text() == NOTES
     again = command.format("result").split()
@@ -82,7 +82,7 @@ def test_a_file_that_resembles_an_output_is_kept(shell: Shell, form: str) -> Non
 
 @pytest.mark.parametrize("sets", [1, 4])
 @pytest.mark.parametrize("form", ["text", "json", "csv", "junit", "gradescope", "markdown", "html"])
-def test_an_older_report_is_replaced_however_many_it_grades(
+def test_older_report_is_replaced_for_any_number_of_submissions(
     shell: Shell, form: str, sets: int
 ) -> None:
     for number in range(sets):
@@ -92,7 +92,7 @@ def test_an_older_report_is_replaced_however_many_it_grades(
     assert shell(*command) == shell(*command) == 0
 
 
-def test_results_of_others_for_gradescope_are_kept(shell: Shell) -> None:
+def test_gradescope_results_from_another_tool_are_kept(shell: Shell) -> None:
     results = Path("marks/0/results.json")
     results.parent.mkdir(parents=True)
     results.write_text('{"score": 7}')
@@ -114,7 +114,7 @@ def test_the_grade_of_a_program_is_replaced(shell: Shell) -> None:
         assert shell(*command) == shell(*command) == 1
 
 
-def test_a_run_leaves_a_log_alone_that_no_program_of_the_course_wrote(shell: Shell) -> None:
+def test_run_does_not_overwrite_a_dbg_log_with_unrelated_content(shell: Shell) -> None:
     log = Path("runs/small/dbg.log")
     log.parent.mkdir(parents=True)
     log.write_text(NOTES)
@@ -136,7 +136,9 @@ def test_the_log_of_a_students_program_is_kept(shell: Shell, beside_a_run: bool)
 
 
 @pytest.mark.parametrize("is_edited", [False, True])
-def test_the_digests_of_release_0_8_count(shell: Shell, is_edited: bool) -> None:
+def test_log_with_a_digest_from_release_0_8_is_replaced_unless_edited(
+    shell: Shell, is_edited: bool
+) -> None:
     Path("out/.ringscope").mkdir(parents=True)
     log = Path(shutil.copy(GOLDEN / "create.log", "out/dbg.log"))
     Path("out/.ringscope/dbg.log.sha256").write_text(sha256(log.read_bytes()).hexdigest())
@@ -147,7 +149,9 @@ def test_the_digests_of_release_0_8_count(shell: Shell, is_edited: bool) -> None
 
 
 @pytest.mark.parametrize("algorithm", ["mmh3", "sha256"])
-def test_the_log_of_a_killed_run_is_replaced_but_no_later_one(shell: Shell, algorithm: str) -> None:
+def test_log_of_a_killed_run_is_replaced_but_a_later_edit_is_kept(
+    shell: Shell, algorithm: str
+) -> None:
     Path("out/.ringscope").mkdir(parents=True)
     Path(f"out/.ringscope/dbg.log.{algorithm}").touch()
     Path("out/dbg.log").write_text("131\n\n [0] AP")
@@ -164,7 +168,7 @@ def test_logs_of_a_release_that_kept_no_digests_are_replaced(shell: Shell) -> No
     assert "5.0.0.0" not in Path("out/dbg.log").read_text()
 
 
-def test_a_sweep_takes_nothing_out_of_any_file(shell: Shell) -> None:
+def test_resuming_a_sweep_removes_no_text_from_a_file(shell: Shell) -> None:
     conf = GOLDEN.parent / "scenario/typed/resume-destroys.conf"
     shutil.copy(conf, "notes")
     command = "sweep small.conf --measure outcomes --jobs 1 --seeds 1-{} --resume {}"
@@ -176,7 +180,7 @@ def test_a_sweep_takes_nothing_out_of_any_file(shell: Shell) -> None:
     assert Path("own").read_text().startswith(f"{noted}\n[[")
 
 
-def test_a_scenario_is_replaced_by_another_run_of_it_only(shell: Shell) -> None:
+def test_scenario_file_is_overwritten_only_by_a_run_of_the_same_scenario(shell: Shell) -> None:
     """Release 0.6 wrote no rules into it."""
     Path("old.conf").write_text(f"{SMALL}SEED: 3\n")
     rs.run(SMALL, seed=4).save("old.conf")
@@ -206,7 +210,7 @@ def test_a_search_replaces_neither_another_finding_nor_a_file_of_the_user(shell:
 
 
 @pytest.mark.slow
-def test_an_interrupted_sweep_goes_on(shell: Shell) -> None:
+def test_interrupted_sweep_resumes_from_a_truncated_file(shell: Shell) -> None:
     command = "sweep small.conf --measure outcomes --seeds 1-2 --jobs 1 --resume half"
     assert shell(*command.split()) == 0
     Path("half").write_bytes(Path("half").read_bytes()[:22])
@@ -221,7 +225,7 @@ def test_the_table_of_any_sweep_may_be_replaced(tmp_path: Path, measure: str) ->
 
 
 @pytest.mark.posix("the sandbox")
-def test_logs_of_programs_do_not_replace_notes(shell: Shell) -> None:
+def test_logs_of_programs_do_not_replace_user_files(shell: Shell) -> None:
     Path("ann").mkdir()
     for name in ("Makefile", "MP2Node.cpp", "read.log"):
         Path("ann", name).write_text(NOTES)
@@ -230,7 +234,7 @@ def test_logs_of_programs_do_not_replace_notes(shell: Shell) -> None:
 
 
 @pytest.mark.slow
-def test_a_server_leaves_other_things_in_its_folder_alone(tmp_path: Path) -> None:
+def test_server_keeps_unrelated_files_in_its_folder(tmp_path: Path) -> None:
     (tmp_path / "uploads").mkdir()
     (tmp_path / "uploads/notes").write_text(NOTES)
     with application(Config(tmp_path)):

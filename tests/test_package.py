@@ -124,7 +124,7 @@ def compiled_wheel(sources: None, tmp_path: Path) -> Path:
         ),
     ],
 )
-def test_it_works_in_a_bare_environment(
+def test_installed_package_works_in_a_bare_environment(
     version: str,
     package: str,
     request: pytest.FixtureRequest,
@@ -206,7 +206,7 @@ def test_an_sdist_contains_the_page_and_needs_no_npm(fake_npm: FakeNpm, tmp_path
     ],
     ids=["no npm", "a failing build"],
 )
-def test_a_page_that_cannot_be_built_stops_the_package_with_a_sentence(
+def test_failed_page_build_stops_packaging_with_a_clear_message(
     script: str | None, reason: str, fake_npm: FakeNpm, capsys: pytest.CaptureFixture[str]
 ) -> None:
     if script:

@@ -79,7 +79,9 @@ def test_views_do_not_import_each_other() -> None:
         return parts[1] if parts[0] == "views" and len(parts) > 2 else None
 
     pairs = [(view(name), view(used), name) for name in GRAPH for used in GRAPH[name]]
-    assert [name for one, other, name in pairs if one and other and one != other] == []
+    assert [
+        name for importer, other, name in pairs if importer and other and importer != other
+    ] == []
 
 
 def test_there_are_no_import_cycles() -> None:

@@ -31,18 +31,18 @@ class Immediate(Executor):
 
 @pytest.mark.parametrize("max_ahead", [None, 1, 8])
 @pytest.mark.parametrize("batch", [1, 3, 99])
-def test_the_map_keeps_the_order(batch, max_ahead):
+def test_parallel_map_keeps_the_order(batch, max_ahead):
     assert [*map_parallel(str, range(20), Immediate(), batch, max_ahead)] == [*map(str, range(20))]
 
 
-def test_the_map_stays_a_bounded_number_of_batches_ahead():
+def test_parallel_map_stays_a_bounded_number_of_batches_ahead():
     results = map_parallel(str, count(), executor := Immediate(), max_ahead=8)
     assert (next(results), executor.tasks) == ("0", 2)
     assert ([*islice(results, 50)][-1], executor.tasks) == ("50", 50 + 8)
 
 
 @pytest.mark.slow
-def test_a_pool_ends_no_process_but_its_own() -> None:
+def test_pool_terminates_only_its_own_processes() -> None:
     """A Dask cluster would start its workers anew, and wait for them when it is closed."""
     context = get_context("spawn")
     done = context.Event()
@@ -56,7 +56,7 @@ def test_a_pool_ends_no_process_but_its_own() -> None:
 
 
 @pytest.mark.slow
-def test_a_pool_is_reused_until_it_is_idle_or_broken():
+def test_pool_is_reused_until_idle_or_broken():
     def process():
         with reused_pool() as pool:
             return pool.submit(os.getpid).result()
@@ -98,7 +98,7 @@ def start(tmp_path, lines):
 
 
 @pytest.mark.slow
-def test_code_results_and_errors_of_a_script_travel_by_value(tmp_path):
+def test_code_results_and_errors_of_a_script_are_pickled_by_value(tmp_path):
     lines = """
 def RESULT(): return Number(2)
 print(sum(sweep(21)["own"]))
@@ -159,7 +159,7 @@ def test_a_pool_ends_at_once_whatever_the_size_of_its_tasks(tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.posix("a signal that kills")
-def test_a_process_that_dies_fails_the_tasks_and_says_how():
+def test_dead_worker_fails_the_tasks_with_its_cause_of_death():
     with ProcessPool(1) as pool:
         futures = [pool.submit(signal.raise_signal, signal.SIGKILL), pool.submit(int)]
         for future in futures:
@@ -171,4 +171,4 @@ def test_a_process_that_dies_fails_the_tasks_and_says_how():
 def test_every_python_is_started_without_the_working_folder_on_its_path():
     starts = r'sys\.executable, "-[mc]"|(import|from) multiprocessing|ProcessPoolExecutor'
     sources = Path(ringscope.__file__).parent.rglob("*.py")
-    assert [one.name for one in sources if re.search(starts, one.read_text("utf-8"))] == []
+    assert [path.name for path in sources if re.search(starts, path.read_text("utf-8"))] == []

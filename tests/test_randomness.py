@@ -14,7 +14,7 @@ word = st.integers(0, 2**32 - 1)
 
 @pytest.mark.slow
 @given(key=word, a=word, b=word, c=word)
-def test_a_draw_is_the_murmur_hash_of_its_name(key: int, a: int, b: int, c: int) -> None:
+def test_draw_equals_the_murmur_hash_of_its_arguments(key: int, a: int, b: int, c: int) -> None:
     assert draw(key, a, b, c) == mmh3.hash(struct.pack("<3I", a, b, c), key, signed=False)
 
 
@@ -24,7 +24,7 @@ def test_bounded_draws_stay_in_bounds(bound: int, key: int, a: int) -> None:
     assert 0 <= draw_below(bound, key, a, 1, 2) < bound
 
 
-def test_bounded_draws_are_even() -> None:
+def test_bounded_draws_are_uniform() -> None:
     counts = [0] * 10
     for number in range(10_000):
         counts[draw_below(10, 425, number, 0, 0)] += 1
@@ -49,7 +49,7 @@ def test_a_stream_repeats_itself_for_the_same_seed_only() -> None:
     assert draws != [other.randbelow(1000) for _ in range(20)]
 
 
-def test_draws_made_at_once_are_those_made_one_by_one() -> None:
+def test_batched_draws_equal_single_draws() -> None:
     key, few = stream_key(1, "keys"), RandomStream(1, "keys")
     one_by_one = [draw(key, count, 0, 0) for count in range(1, 2 * BLOCK + 3)]
     assert draw_many(key, 1, 2 * BLOCK + 2).tolist() == one_by_one

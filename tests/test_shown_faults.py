@@ -115,22 +115,26 @@ def by_all(beliefs: Beliefs, member: int) -> list[int]:
 # --- all of them ---------------------------------------------------------------------------------
 
 
-def test_each_is_the_demo_of_a_fault() -> None:
+def test_every_fault_scenario_is_a_demo_in_the_palette() -> None:
     assert len(SHOWN) >= 15
     assert {fault.demo for fault in palette()} >= set(SHOWN)
 
 
-@pytest.mark.parametrize("name", [one for one in SHOWN if "Breaks:" in shipped()[one].read_text()])
+@pytest.mark.parametrize(
+    "name", [name for name in SHOWN if "Breaks:" in shipped()[name].read_text()]
+)
 @pytest.mark.slow
-def test_it_breaks_just_the_property_that_its_remark_names(name: str) -> None:
+def test_fault_scenario_violates_only_the_property_named_in_its_comment(name: str) -> None:
     scenario = load_scenario(shipped()[name])
     history = HistoryBuilder(scenario.placement)
     run(scenario, observers=[history])
     found = summarize_properties(history.full().properties)
     broken = [
-        f"{one.name} at tick {one.violated_at}" for one in found if one.violated_at is not None
+        f"{prop.name} at tick {prop.violated_at}" for prop in found if prop.violated_at is not None
     ]
-    unsettled = [one.name for one in found if one.violated_at is None and one.standing != "holds"]
+    unsettled = [
+        prop.name for prop in found if prop.violated_at is None and prop.standing != "holds"
+    ]
     assert unsettled == (["replicas"] if name == "amnesia" else [])  # its only key is gone
     promised = re.search(r"^# Breaks: (.*)", scenario.text, re.MULTILINE)
     assert promised
@@ -159,7 +163,7 @@ ALL_SUCCEED = [
 
 @pytest.mark.parametrize("name", [*OUTCOMES, *ALL_SUCCEED])
 @pytest.mark.slow
-def test_every_other_operation_succeeds(name: str) -> None:
+def test_operations_succeed_unless_another_outcome_is_listed(name: str) -> None:
     told = story(name).outcomes
     promised = OUTCOMES.get(name, {})
     assert told == {asked: promised.get(asked, "success") for asked in told}
@@ -174,14 +178,14 @@ NOBODY_SUSPECTED = [
 
 
 @pytest.mark.parametrize("name", NOBODY_SUSPECTED)
-def test_nobody_is_suspected(name: str) -> None:
+def test_harmless_fault_scenario_causes_no_suspicion(name: str) -> None:
     assert story(name).suspected == []
 
 
 # --- peers ---------------------------------------------------------------------------------------
 
 
-def test_a_crash_is_suspected_from_71_and_removed_from_81_on_and_its_key_copied_at_83() -> None:
+def test_crashed_peer_is_suspected_at_71_removed_at_81_and_its_key_copied_at_83() -> None:
     told = story("crash")
     assert (len(by_all(told.suspected, 7)), min(by_all(told.suspected, 7))) == (9, 71)
     assert (len(by_all(told.removed, 7)), min(by_all(told.removed, 7))) == (9, 81)
@@ -212,7 +216,7 @@ def test_a_kept_disk_is_not_trusted_at_first_and_saves_the_key_later() -> None:
     }  # fmt: skip
 
 
-def test_a_leave_is_believed_at_once_and_the_ring_gives_and_takes() -> None:
+def test_leaving_peer_is_removed_at_once_and_keys_move_on_leave_and_join() -> None:
     told = story("leave-and-join")
     assert by_all(told.removed, 7) == [64] * 9
     assert (61, 10, "green", "stabilisation") in told.copies
@@ -222,7 +226,7 @@ def test_a_leave_is_believed_at_once_and_the_ring_gives_and_takes() -> None:
     assert (142, 7, "green", "stabilisation") in told.copies
 
 
-def test_a_short_pause_is_forgiven_and_a_long_one_is_not() -> None:
+def test_paused_peer_is_removed_only_after_a_long_pause() -> None:
     told = story("paused-peer")
     assert min(by_all(told.suspected, 4)) == 71
     assert set(by_all(told.trusted, 4)) <= {77, 78}
@@ -246,7 +250,7 @@ def test_a_slow_peer_is_suspected_again_and_again_and_never_removed() -> None:
     assert told.ended[122, "read", 1][:2] == (124, "success")
 
 
-def test_the_write_of_a_clock_that_is_ahead_wins_when_a_network_is_whole_again() -> None:
+def test_write_with_a_fast_clock_wins_after_the_partition_heals() -> None:
     told, right = story("wrong-clock"), story("wrong-clock", without="SKEW")
     assert told.ended[125, "update", 2][1] == told.ended[155, "update", 9][1] == "success"
     assert told.ended[240, "read", 1][2] == "red"
@@ -277,7 +281,7 @@ def test_one_way_loss_only_makes_operations_late() -> None:
     assert [told.ended[tick, "read", 3][0] - tick for tick in (80, 100, 130)] == [8, 5, 2]
 
 
-def test_a_mute_peer_is_removed_by_those_it_believes_in() -> None:
+def test_peer_that_cannot_send_is_removed_by_all_but_removes_nobody() -> None:
     told = story("one-way-cut")
     assert min(by_all(told.suspected, 3)) == 71
     assert (len(by_all(told.removed, 3)), max(by_all(told.removed, 3))) == (9, 83)
@@ -289,12 +293,12 @@ def test_a_mute_peer_is_removed_by_those_it_believes_in() -> None:
     assert (len(back), min(back), max(back)) == (9, 111, 113)
 
 
-def test_a_cut_link_leaves_one_answer() -> None:
+def test_read_across_a_cut_link_is_answered_by_only_one_replica() -> None:
     asked_at_80 = [peer for tick, peer, _ in story("cut-link").answers if tick == 81]
     assert sorted(asked_at_80) == [4, 7, 8, 8]
 
 
-def test_halves_go_on_apart_and_the_newer_write_wins() -> None:
+def test_partitioned_halves_continue_separately_and_the_newer_write_wins() -> None:
     told = story("split-halves")
     assert min(tick for tick, _, _ in told.removed) == 80
     assert told.ended[110, "read", 1][2] == "black"
@@ -314,13 +318,13 @@ def test_the_minority_that_has_the_replicas_goes_on_writing() -> None:
     ("name", "replicas"),
     [("bridge", [4, 4, 7, 7, 8, 8]), ("majority-ring", [4, 4, 4, 7, 7, 8, 8, 8])],
 )
-def test_each_coordinator_gets_the_answers_of_those_it_reaches(
+def test_coordinator_gets_answers_only_from_reachable_replicas(
     name: str, replicas: list[int]
 ) -> None:
     assert sorted(peer for tick, peer, _ in story(name).answers if tick == 101) == replicas
 
 
-def test_delays_make_operations_late_then_too_late_then_the_living_suspected() -> None:
+def test_growing_delay_slows_operations_then_causes_timeouts_then_false_suspicions() -> None:
     told = story("delay")
     assert told.ended[70, "read", 1][0] == 76
     assert {peer for tick, peer, _ in told.answers if tick == 106} == {4, 7, 8}
@@ -328,7 +332,7 @@ def test_delays_make_operations_late_then_too_late_then_the_living_suspected() -
     assert told.removed == []
 
 
-def test_under_jitter_a_newer_writer_comes_between_the_rounds_of_an_older_one() -> None:
+def test_jitter_lets_a_newer_write_run_between_the_rounds_of_an_older_write() -> None:
     told = story("jitter")
     raced = [(tick, peer, value) for tick, peer, value, _ in told.copies if tick > 70]
     assert raced[:3] == [(80, 8, "black"), (82, 4, "black"), (82, 7, "black")]
@@ -336,13 +340,13 @@ def test_under_jitter_a_newer_writer_comes_between_the_rounds_of_an_older_one() 
     assert [told.ended[70, "update", 1][0], told.ended[72, "update", 2][0]] == [84, 87]
 
 
-def test_duplicates_change_nothing() -> None:
+def test_duplicated_messages_do_not_change_the_results() -> None:
     told, plain = story("duplicates"), story("duplicates", without="DUPLICATE")
     for what in ("suspected", "removed", "joined", "copies", "drops", "answers", "ended"):
         assert getattr(told, what) == getattr(plain, what), what
 
 
-def test_writers_whose_questions_come_in_three_orders_take_the_same_turns() -> None:
+def test_replicas_apply_writes_in_the_same_order_despite_reordered_queries() -> None:
     told = story("reordering")
     written = [(tick, peer, value) for tick, peer, value, _ in told.copies if tick > 70]
     turns = ["black", "white", "red"]
@@ -362,7 +366,7 @@ def test_a_clogged_write_is_carried_out_long_after_its_timeout() -> None:
     assert told.ended[110, "read", 2][2] == "black"
 
 
-def test_a_flapping_peer_is_removed_if_it_is_away_for_longer_than_t_fail() -> None:
+def test_flapping_peer_is_removed_when_away_for_longer_than_t_fail() -> None:
     told = story("flapping-peer")
     assert min(tick for tick, _, _ in told.suspected) > 150
     assert len(by_all(told.removed, 4)) == 3 * 9

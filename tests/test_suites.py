@@ -71,7 +71,7 @@ def test_each_test_is_in_exactly_one_lane(run):
     }
 
 
-def test_only_a_slow_test_without_a_marker_is_named(run):
+def test_summary_lists_only_slow_tests_without_the_slow_marker(run):
     named = run().stdout.partition("without @pytest.mark.slow")[2]
     assert re.findall(r"::test_(\w+)", named) == ["long_but_unmarked"]
 

@@ -37,7 +37,7 @@ text = "Down."
 
 
 @pytest.mark.slow
-def test_options(tmp_path: Path) -> None:
+def test_options_accept_alternative_spellings(tmp_path: Path) -> None:
     (conf := tmp_path / "small.conf").write_text(SMALL)
     plain, typed = (
         CliRunner().invoke(main, ["sweep", str(conf), *options.split()])
@@ -51,7 +51,7 @@ def test_options(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_queries(tmp_path: Path) -> None:
+def test_query_parameters_accept_alternative_spellings(tmp_path: Path) -> None:
     with application(Config(tmp_path)) as client:
         run = client.post("/api/runs", json={"text": SMALL, "tick": 9, "paused": True}).get_json()
         plain, typed, unclear = (
@@ -63,7 +63,7 @@ def test_queries(tmp_path: Path) -> None:
     assert "1 or 1000" in unclear["detail"]
 
 
-def test_lessons() -> None:
+def test_lessons_accept_alternative_spellings() -> None:
     typed = f"```toml\n{LESSON}```"
     for plain, other in {
         'title = "Crash"': "Title: “Crash”", "= 2": '=\xa0"2"', "1000": "1,000", "1-15": "1 – 15",
@@ -74,13 +74,13 @@ def test_lessons() -> None:
     assert resolve_lesson(parse_lesson(typed, "my")) == resolve_lesson(parse_lesson(LESSON, "my"))
 
 
-def test_a_mistake_is_shown_whatever_ends_the_lines() -> None:
+def test_lesson_error_shows_the_line_with_carriage_return_line_endings() -> None:
     with pytest.raises(LessonError, match=r"line 3 cannot be read .*: minutes 2"):
         parse_lesson(LESSON.replace("minutes =", "minutes").replace("\n", "\r"), "my")
 
 
 @pytest.mark.parametrize("sign", "[9")
-def test_endless_values_are_refused(sign: str) -> None:
+def test_extremely_long_or_nested_values_are_refused(sign: str) -> None:
     with pytest.raises(ScenarioError, match="no complete recording"):
         recorded_run(['{"seed":' + sign * 50_000])
     with pytest.raises(LessonError):

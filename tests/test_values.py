@@ -18,7 +18,7 @@ signs = st.sampled_from(["-", " - ", "–", "—", "..", "…", " to "])
 
 @quick
 @given(st.integers(-(2**63), 2**63), around)
-def test_whole_numbers(number: int, frame: str) -> None:
+def test_whole_numbers_are_read_in_all_spellings(number: int, frame: str) -> None:
     grouped = [f"{number:,}".replace(",", sign) for sign in ",_'’ \xa0\u202f"]
     wide = "".join(chr(ord(sign) + 0xFEE0) for sign in str(number))
     for text in (*grouped, wide, f"{number:+}", f"{number}.0", f"{number:021}"):
@@ -29,7 +29,9 @@ def test_whole_numbers(number: int, frame: str) -> None:
 
 @quick
 @given(st.integers(0, 1000), around)
-def test_probabilities_are_equal_to_the_last_bit(thousandths: int, frame: str) -> None:
+def test_all_spellings_of_a_probability_give_exactly_the_same_float(
+    thousandths: int, frame: str
+) -> None:
     number, percent = thousandths / 1000, thousandths / 10
     for text in (f"{number}", f"{percent}%", f"{percent} %", f"{thousandths}/1000", f"{number:E}"):
         assert values.read_probability(frame.format(text)) == number
@@ -38,7 +40,7 @@ def test_probabilities_are_equal_to_the_last_bit(thousandths: int, frame: str) -
 
 @quick
 @given(st.integers(0, 10**6), around)
-def test_numbers_with_point_or_comma(hundredths: int, frame: str) -> None:
+def test_decimals_are_read_with_a_point_or_a_comma(hundredths: int, frame: str) -> None:
     for sign in ".,":
         text = f"{hundredths / 100:.2f}".replace(".", sign)
         assert values.read_number(frame.format(text)) == hundredths / 100
@@ -46,7 +48,9 @@ def test_numbers_with_point_or_comma(hundredths: int, frame: str) -> None:
 
 @quick
 @given(st.lists(st.tuples(st.integers(1, 999), st.integers(0, 99)), min_size=1), signs, around)
-def test_ranges_peers_and_lists(spans: list[tuple[int, int]], sign: str, frame: str) -> None:
+def test_ranges_peers_and_lists_are_read_in_all_spellings(
+    spans: list[tuple[int, int]], sign: str, frame: str
+) -> None:
     texts = [f"{first}{sign}{first + more}" for first, more in spans]
     assert values.read_range(frame.format(texts[0])) == (spans[0][0], sum(spans[0]))
     peers = values.read_peers(frame.format(", ".join(texts)), 2000)
@@ -57,22 +61,25 @@ def test_ranges_peers_and_lists(spans: list[tuple[int, int]], sign: str, frame: 
 
 @quick
 @given(st.sampled_from([str.upper, str.lower, str.title]), around)
-def test_flags_and_choices(case: Callable[[str], str], frame: str) -> None:
+def test_flags_and_choices_are_read_in_any_case(case: Callable[[str], str], frame: str) -> None:
     for pair in ("0 1", "no yes", "false true", "off on"):
-        assert [values.read_flag(frame.format(one)) for one in case(pair).split()] == [False, True]
+        assert [values.read_flag(frame.format(word)) for word in case(pair).split()] == [
+            False,
+            True,
+        ]
     assert values.read_choice(frame.format(case("all to-all")), ["ALL_TO_ALL"]) == "ALL_TO_ALL"
 
 
 @quick
 @given(st.text("aé 한ñ", min_size=1), st.sampled_from(sorted(values.QUOTES)))
-def test_words(word: str, mark: str) -> None:
+def test_quoted_word_is_unquoted_and_normalized(word: str, mark: str) -> None:
     typed = mark + unicodedata.normalize("NFD", word) + values.QUOTES[mark][0]
     assert values.read_word(typed) == word
 
 
 @quick
 @given(st.text("0159.,-e%/x ²"))
-def test_no_text_gets_past_the_bounds(text: str) -> None:
+def test_readers_never_return_a_value_out_of_bounds(text: str) -> None:
     with suppress(UnreadableError):
         assert 0 <= values.read_probability(text) <= 1
     with suppress(UnreadableError):
@@ -93,12 +100,14 @@ def test_no_text_gets_past_the_bounds(text: str) -> None:
         (values.read_whole, "1.23457E+11", "found '1.23457E+11'"),
     ],
 )
-def test_refusals(reader: Callable[[str], object], text: str, end: str) -> None:
+def test_unreadable_value_is_refused_with_a_reason(
+    reader: Callable[[str], object], text: str, end: str
+) -> None:
     with pytest.raises(UnreadableError) as caught:
         reader(text)
     assert str(caught.value).endswith(end)
 
 
-def test_only_a_slip_is_corrected() -> None:
+def test_correction_is_suggested_only_for_a_likely_typo() -> None:
     meant = {"FIAL": "FAIL", "cutt": "CUT", "PUT": "", "DEAD": "", "MAIL": "", "RAED": "READ"}
     assert {word: values.suggest(word, ["FAIL", "CUT", "READ"]) for word in meant} == meant

@@ -114,13 +114,13 @@ actions = some_action()
 
 @pytest.mark.slow
 @given(actions)
-def test_every_action_survives_its_text_form(action: Action) -> None:
+def test_every_action_round_trips_through_its_text_form(action: Action) -> None:
     assert parse_line(str(action), PEERS) == action
 
 
 @pytest.mark.slow
 @given(actions)
-def test_the_tick_may_come_from_elsewhere(action: Action) -> None:
+def test_action_is_parsed_with_the_tick_given_as_an_argument(action: Action) -> None:
     line = str(action).removeprefix(f"AT {action.tick} ")
     assert parse_action(line, action.tick, PEERS) == action
 
@@ -154,7 +154,7 @@ def test_the_tick_may_come_from_elsewhere(action: Action) -> None:
         ("AT 5 DROP 1 FROM 1 TO 2 UNTIL 9", Drop(5, 1.0, LinkSet((1,), (2,)), 9)),
     ],
 )
-def test_lines_may_be_written_freely(line: str, action: Action) -> None:
+def test_alternative_spellings_of_a_line_are_accepted(line: str, action: Action) -> None:
     assert parse_line(line, PEERS) == action
 
 
@@ -235,7 +235,7 @@ def test_broken_lines_are_refused(line: str) -> None:
         ("crash 3", "unknown verb 'crash'; did you mean FAIL?"),
     ],
 )
-def test_what_is_wrong_is_said_in_one_sentence_with_a_line_that_is_right(
+def test_invalid_line_gets_a_one_sentence_error_with_a_valid_example(
     line: str, sentence: str
 ) -> None:
     with pytest.raises(ScenarioError) as caught:
@@ -243,12 +243,12 @@ def test_what_is_wrong_is_said_in_one_sentence_with_a_line_that_is_right(
     assert sentence in str(caught.value)
 
 
-def test_a_line_that_names_everybody_again_and_again_is_answered_at_once() -> None:
+def test_huge_partition_line_with_repeated_peers_is_refused() -> None:
     with pytest.raises(ScenarioError, match="names peer 1 twice"):
         parse_action("PARTITION " + "1-30000|" * 10_000 + "1", 100, peers=30_000)
 
 
-def test_others_may_be_those_who_join_later() -> None:
+def test_others_in_a_cut_may_be_peers_that_join_later() -> None:
     line = "CUT FROM 1-11 TO OTHERS"
     assert parse_action(line, 100, 12) == parse_action(line, 100, 13)
 
@@ -256,7 +256,7 @@ def test_others_may_be_those_who_join_later() -> None:
 @pytest.mark.parametrize(
     "line", [line for verb in VERBS for line in re.split(r", (?=[A-Z]+ )| or ", usage(verb))]
 )
-def test_every_line_that_a_complaint_suggests_can_be_written(line: str) -> None:
+def test_every_line_suggested_by_an_error_message_parses(line: str) -> None:
     assert str(parse_action(line, 100, PEERS)) == f"AT 100 {line}"
 
 
@@ -266,7 +266,7 @@ def test_ticks_are_limited_only_where_the_length_of_the_run_is_known() -> None:
         parse_action("FAIL 3", 700, PEERS, ticks=700)
 
 
-def test_every_line_of_the_manual_can_be_written() -> None:
+def test_every_action_line_in_the_manual_parses() -> None:
     docs = Path(__file__).parents[2] / "docs/reference"
     manual = "".join((docs / name).read_text("utf-8") for name in ("scenarios.md", "faults.md"))
     manual = re.sub("## Spellings.*?\n## ", "", manual, flags=re.DOTALL)  # these are not plain

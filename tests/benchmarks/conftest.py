@@ -38,7 +38,7 @@ class FakeClock:
 
 
 def by_name(bench: Bench) -> dict[str, Measurement]:
-    return {one.name: one for one in bench.figures}
+    return {figure.name: figure for figure in bench.figures}
 
 
 @pytest.fixture

@@ -11,7 +11,9 @@ from ringscope.benchmarks.browser import started
 IDLE = 2_100
 
 
-def test_nobody_starves_nothing_is_lost_and_who_floods_is_disconnected(tmp_path: Path) -> None:
+def test_overloaded_server_serves_all_users_loses_nothing_and_drops_flooding_clients(
+    tmp_path: Path,
+) -> None:
     with (
         started(tmp_path / "instance") as (address, process),
         misused(address, IDLE, hasty=2) as misuse,

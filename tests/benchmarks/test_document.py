@@ -44,7 +44,7 @@ After.
 """
 
 
-def test_what_stands_between_the_marks_is_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_text_between_the_markers_is_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
     headlines = {
         "ten": Headline(reference="ratio.scenario.10", ratio="ratio.scenario.10"),
         "memory": Headline("membership.10000.memory"),
@@ -71,26 +71,26 @@ def test_the_manual_shows_every_headline() -> None:
     assert [words for words in HEADLINES if f"| {words} |" not in manual] == []
 
 
-def test_rewriting_again_changes_nothing() -> None:
+def test_rewriting_the_document_twice_changes_nothing() -> None:
     once = rewritten(TEXT, RESULTS)
     assert rewritten(once, RESULTS) == once
 
 
-def test_a_quick_run_is_called_one() -> None:
+def test_quick_run_is_labelled_as_unreliable() -> None:
     text = rewritten(TEXT, NOTHING)
     assert "a quick run, little to rely on." in text
     own = [name for row in HEADLINES.values() for name in (row.warm, row.command) if name]
     assert text.count("not measured") == len(own)
 
 
-def test_ratios_to_cpp_are_renewed_only_by_a_run_that_has_measured_them() -> None:
+def test_ratios_to_cpp_are_updated_only_if_measured() -> None:
     once = rewritten("<!-- versus -->\nold\n<!-- end -->\n", RESULTS)
     assert "Ringscope 0.1.0" in once
     assert "| run of 100 peers | 20 |" in once
     assert rewritten(once, NOTHING) == once
 
 
-def test_growth_shows_both_fanouts_and_what_a_square_would_be() -> None:
+def test_growth_plot_shows_both_fanouts_and_a_quadratic_curve() -> None:
     plot = growth(RESULTS)
     square, default, single = plot.data
     assert (default.x, default.y) == ((10, 100, 1_000), (0.01, 0.045, 1.0))
@@ -105,16 +105,18 @@ def test_ratios_are_plotted_by_name() -> None:
     assert measured.x == (3.0, 20.0)
 
 
-def test_memory_is_drawn_over_the_size() -> None:
+def test_memory_is_plotted_against_group_size() -> None:
     [points] = memory(RESULTS).data
     assert (points.x, points.y) == ((1_000, 10_000), (0.008, 0.8))
 
 
-def test_where_there_is_little_to_draw_there_is_no_plot() -> None:
+def test_no_plot_is_drawn_without_enough_data() -> None:
     assert [plot(NOTHING) for plot in PLOTS.values()] == [None] * len(PLOTS)
 
 
-def test_one_call_renews_a_document(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_one_call_updates_the_tables_and_plots_of_a_document(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     drawn: list[Path] = []
     monkeypatch.setattr(document, "draw", lambda results, folder: drawn.append(folder))
     (tmp_path / "results.json").write_bytes(msgspec.json.encode(RESULTS))

@@ -25,18 +25,18 @@ def apart() -> Iterator[Executor]:
         yield thread
 
 
-def test_viewers_hold_every_tick() -> None:
+def test_viewers_benchmark_measures_latency_and_tick_rate() -> None:
     results = run_suite(["viewers"], TINY)
-    assert [one.why for one in results.missing] == [LEFT_OUT]
-    figures = {one.name: one.median for one in results.figures}
+    assert [skipped.why for skipped in results.missing] == [LEFT_OUT]
+    figures = {figure.name: figure.median for figure in results.figures}
     assert 0 < figures["viewers.p50"] <= figures["viewers.p95"]
     assert 0 < figures["viewers.rate"] <= TICKS_PER_SECOND * 1.5
 
 
 def test_every_phone_of_a_lecture_is_counted(apart: Executor) -> None:
     results = apart.submit(run_suite, ["lecture"], TINY).result()
-    assert [one.why for one in results.missing] == [LEFT_OUT]
-    figures = {one.name: one.median for one in results.figures}
+    assert [skipped.why for skipped in results.missing] == [LEFT_OUT]
+    figures = {figure.name: figure.median for figure in results.figures}
     assert figures.pop("lecture.lost") == 0
     assert min(figures.values()) > 0
 
@@ -47,27 +47,27 @@ def test_percentiles_are_over_all_viewers_and_ticks(bench: Bench) -> None:
     assert (figures["viewers.p50"].median, figures["viewers.p95"].median) == (50.0, 95.0)
     assert figures["viewers.rate"].median == pytest.approx(200 / 2 / 0.3, rel=0.01)
     browser.report(bench, [])
-    assert [one.why for one in bench.missing] == ["no frame arrived"]
+    assert [skipped.why for skipped in bench.missing] == ["no frame arrived"]
 
 
-def test_any_tick_is_asked_for_and_the_run_is_saved() -> None:
+def test_rewind_benchmark_measures_seeking_and_the_saved_run() -> None:
     results = run_suite(["rewind"], TINY)
-    figures = {one.name: one for one in results.figures}
+    figures = {figure.name: figure for figure in results.figures}
     assert figures.keys() == {"rewind.4", "rewind.4.saved"}
     assert 0 < figures["rewind.4"].low <= figures["rewind.4"].median
     assert figures["rewind.4.saved"].median > 100, "the page itself takes more than that"
 
 
 @pytest.mark.slow
-def test_the_page_is_drawn(apart: Executor) -> None:
+def test_page_benchmark_measures_the_ring_and_the_matrix(apart: Executor) -> None:
     results = apart.submit(run_suite, ["page"], TINY).result()
-    assert [one.why for one in results.missing] == [LEFT_OUT]
-    figures = {one.name: one.median for one in results.figures}
+    assert [skipped.why for skipped in results.missing] == [LEFT_OUT]
+    figures = {figure.name: figure.median for figure in results.figures}
     assert figures.keys() == {"page.ring", "page.ring.ticks", "page.matrix", "page.matrix.ticks"}
     assert all(value > 0 for value in figures.values())
 
 
-def test_what_is_not_there_is_named(
+def test_missing_dependency_of_a_benchmark_is_named(
     bench: Bench, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.setitem(sys.modules, "websocket", None)
@@ -94,7 +94,9 @@ def no_browser() -> Any:
     yield
 
 
-def test_without_a_browser_plots_are_pages(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_plots_are_saved_as_html_without_a_browser(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("ringscope.benchmarks.document.browsing", no_browser)
     files = draw(RESULTS, tmp_path / "plots")
     assert [file.name for file in files] == [f"{name}.html" for name in PLOTS]

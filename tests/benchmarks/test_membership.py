@@ -41,19 +41,19 @@ def test_a_sample_is_the_time_of_a_tick() -> None:
 
 
 @pytest.mark.slow
-def test_it_is_measured_in_a_process_of_its_own() -> None:
+def test_settled_group_is_measured_in_a_separate_process() -> None:
     point = in_a_process(8, 1, 2)
     assert point is not None
     assert (point.peers, point.fanout, len(point.seconds)) == (8, 1, 2)
     assert point.memory >= 0
 
 
-def test_a_process_that_dies_gives_no_answer(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_measurement_returns_none_if_its_process_dies(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(membership, "measure_settled", lambda *_: os._exit(1))
     assert in_a_process(8, 0, 2) is None
 
 
-def test_the_bytes_of_a_tick() -> None:
+def test_bytes_per_tick_depend_on_group_size_and_fanout() -> None:
     # heartbeats and ticks read and written, a row sent, three received; two bytes a cell
     assert bytes_per_tick(10_000, 3) == 8 * 10_000**2 * 2
     assert bytes_per_tick(10, 1) == 6 * 10**2 * 2
@@ -64,7 +64,7 @@ def test_bandwidth_counts_two_reads_and_a_write(bench: Bench) -> None:
     assert bandwidth(bench, 8_000) == [12_000, 12_000]
 
 
-def test_memory_is_told_in_bytes() -> None:
+def test_memory_is_reported_in_bytes() -> None:
     assert 1e6 < peak_memory() <= total_memory()
     assert 0 < free_memory() <= total_memory()
 
@@ -74,7 +74,7 @@ def scripted(peers: int, fanout: int, samples: int) -> Settled:
     return Settled(peers, fanout, [peers**2 * 1e-6] * samples, 10 * peers**2, 0)
 
 
-def test_growth_memory_and_bound_come_from_the_points(
+def test_growth_memory_and_bound_are_computed_from_the_measurements(
     bench: Bench, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(membership, "in_a_process", scripted)
@@ -101,11 +101,13 @@ def test_a_group_too_large_for_the_machine_is_not_tried(
     assert "GB of memory; 0.0 are free" in bench.missing[0].why
 
 
-def test_what_does_not_answer_is_missing(bench: Bench, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_failed_measurement_is_listed_as_missing(
+    bench: Bench, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(membership, "in_a_process", lambda *_: None)
     bench.scale = replace(TINY, groups=(100,))
     membership.membership(bench)
-    assert [one.name for one in bench.missing] == [
+    assert [skipped.name for skipped in bench.missing] == [
         "membership.100.default",
         "membership.100.fanout1",
         "membership.growth",

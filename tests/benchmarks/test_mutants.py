@@ -32,7 +32,10 @@ class Model(rs.Workload):
 
 
 def test_a_mutant_has_one_edit_in_the_protocol_and_keeps_its_lines():
-    edits = {(one.line, one.source.split("\n")[one.line - 1].strip()) for one in mutants_of(SOURCE)}
+    edits = {
+        (mutant.line, mutant.source.split("\n")[mutant.line - 1].strip())
+        for mutant in mutants_of(SOURCE)
+    }
     assert edits == {
         (3, "self.term = (self.disk.pop('é', None), self.disk.setdefault('é', 0))[1]"),
         (6, "if False:"),
@@ -41,13 +44,13 @@ def test_a_mutant_has_one_edit_in_the_protocol_and_keeps_its_lines():
         (10, "(term + 1 + 1))"),
         (10, "(term + 1 - 1))"),
     }
-    assert {one.source.count("\n") for one in mutants_of(SOURCE)} == {SOURCE.count("\n")}
+    assert {mutant.source.count("\n") for mutant in mutants_of(SOURCE)} == {SOURCE.count("\n")}
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("node", SOUND)
-def test_every_mutant_is_python(node):
-    sources = {one.source for one in mutants_of(planted_source(node))}
+def test_every_mutant_is_valid_python(node):
+    sources = {mutant.source for mutant in mutants_of(planted_source(node))}
     assert len(sources) > 30
     assert planted_source(node) not in sources
     for source in sources:
@@ -57,7 +60,7 @@ def test_every_mutant_is_python(node):
 @pytest.mark.slow
 def test_the_seed_chooses_the_mutants_and_the_survivors_are_named(monkeypatch):
     def drawn(seed):
-        return [one[:2] for one in islice(bugs.fresh_mutants(seed), 4)]
+        return [mutant[:2] for mutant in islice(bugs.fresh_mutants(seed), 4)]
 
     times = iter([0.1, None, 0.3, 0.0])
     monkeypatch.setattr(bugs, "seconds_to_find", lambda *arguments: next(times))

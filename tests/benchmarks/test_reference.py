@@ -9,11 +9,11 @@ from tests.benchmarks.conftest import LOGS, FakeClock, Program
 from ringscope.benchmarks.reference import Reference, ReferenceFailedError, rebuild, recognise
 
 
-def test_it_runs_create_conf_in_its_folder(program: Program, tmp_path: Path) -> None:
-    one = Reference(program('cp "$1" seen; inserts=7' + LOGS))
-    assert one.run(100, tmp_path / "work", FakeClock(step=1.5)) == 1.5
+def test_reference_runs_create_conf_in_its_working_folder(program: Program, tmp_path: Path) -> None:
+    reference = Reference(program('cp "$1" seen; inserts=7' + LOGS))
+    assert reference.run(100, tmp_path / "work", FakeClock(step=1.5)) == 1.5
     assert (tmp_path / "work/seen").read_text() == "MAX_NNB: 100\nCRUD_TEST: CREATE\n"
-    assert one.created(tmp_path / "work") == 7
+    assert reference.created(tmp_path / "work") == 7
 
 
 @pytest.mark.parametrize(
@@ -24,19 +24,23 @@ def test_it_runs_create_conf_in_its_folder(program: Program, tmp_path: Path) -> 
         (":", "the reference left no dbg.log at 10 peers"),
     ],
 )
-def test_failing_is_a_sentence(body: str, complaint: str, program: Program, tmp_path: Path) -> None:
+def test_failing_reference_raises_a_clear_error(
+    body: str, complaint: str, program: Program, tmp_path: Path
+) -> None:
     (tmp_path / "dbg.log").touch()  # an old log does not count
     with pytest.raises(ReferenceFailedError) as failure:
         Reference(program(body)).run(10, tmp_path, FakeClock())
     assert str(failure.value) == complaint
 
 
-def test_what_hangs_is_stopped_with_all_that_it_started(program: Program, tmp_path: Path) -> None:
+def test_hanging_reference_is_stopped_with_its_child_processes(
+    program: Program, tmp_path: Path
+) -> None:
     os.mkfifo(tmp_path / "alive")
     with open(os.open(tmp_path / "alive", os.O_RDONLY | os.O_NONBLOCK), "rb") as alive:
-        one = Reference(program("sleep 60 > alive & wait"), patience=0.3)
+        reference = Reference(program("sleep 60 > alive & wait"), patience=0.3)
         with pytest.raises(ReferenceFailedError, match=r"running after 0\.3 s and was stopped"):
-            one.run(10, tmp_path, FakeClock())
+            reference.run(10, tmp_path, FakeClock())
         os.set_blocking(alive.fileno(), True)
         assert alive.read() == b""  # ends with the last that holds it open
 
@@ -52,7 +56,7 @@ def test_what_hangs_is_stopped_with_all_that_it_started(program: Program, tmp_pa
         ("empty", "has not logged a single create; is it the course's Application"),
     ],
 )
-def test_what_is_not_the_reference_is_refused(
+def test_other_program_is_refused_as_the_reference(
     name: str, complaint: str, program: Program, tmp_path: Path
 ) -> None:
     folder = program(":", "true").parent
@@ -64,7 +68,7 @@ def test_what_is_not_the_reference_is_refused(
         recognise(folder / name, tmp_path / "work", FakeClock())
 
 
-def test_a_good_one_is_recognised(program: Program, tmp_path: Path) -> None:
+def test_valid_reference_is_recognised(program: Program, tmp_path: Path) -> None:
     good = program("inserts=100" + LOGS)
     assert recognise(good, tmp_path / "work", FakeClock()) == Reference(good)
 
@@ -98,12 +102,17 @@ def home(program: Program, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> P
     return home
 
 
-def test_each_program_does_its_number_of_creates(home: Path, tmp_path: Path) -> None:
+def test_rebuilt_reference_performs_the_requested_number_of_creates(
+    home: Path, tmp_path: Path
+) -> None:
     before = {path.name: path.read_bytes() for path in home.iterdir()}
     few, many = rebuild(home / "Application", (100, 300), tmp_path / "built")
-    for one, number in (few, 100), (many, 300):
-        one.run(10, tmp_path / f"run-{number}", FakeClock())
-        assert (one.inserts, one.created(tmp_path / f"run-{number}")) == (number, number)
+    for reference, number in (few, 100), (many, 300):
+        reference.run(10, tmp_path / f"run-{number}", FakeClock())
+        assert (reference.inserts, reference.created(tmp_path / f"run-{number}")) == (
+            number,
+            number,
+        )
     calls = (tmp_path / "program/calls").read_text().splitlines()
     assert sorted(calls[:2]) == [
         "-c -O2 -std=c++11 -w Application.cpp",
@@ -114,13 +123,15 @@ def test_each_program_does_its_number_of_creates(home: Path, tmp_path: Path) -> 
 
 
 @pytest.mark.parametrize("absent", ["Makefile", "Application.h"])
-def test_without_sources_it_says_so(absent: str, home: Path, tmp_path: Path) -> None:
+def test_rebuilding_without_sources_raises_a_clear_error(
+    absent: str, home: Path, tmp_path: Path
+) -> None:
     (home / absent).unlink()
     with pytest.raises(ReferenceFailedError, match="NUMBER_OF_INSERTS and their Makefile are not"):
         rebuild(home / "Application", (100,), tmp_path / "built")
 
 
-def test_what_does_not_compile_is_a_sentence(
+def test_reference_that_does_not_compile_raises_a_clear_error(
     home: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (home / "Log.cpp").write_text("broken")

@@ -27,7 +27,7 @@ def results() -> BenchmarkResults:
 
 @pytest.mark.slow
 def test_every_benchmark_has_its_figures(results: BenchmarkResults) -> None:
-    figures = {one.name: one for one in results.figures}
+    figures = {measured.name: measured for measured in results.figures}
     assert figures.keys() >= {
         "scenario.10", "scenario.10.default", "campaign", "membership.8.default",
         "membership.8.fanout1", "memory.bandwidth", "membership.8.bound", "store.12", "store.lost",
@@ -36,18 +36,18 @@ def test_every_benchmark_has_its_figures(results: BenchmarkResults) -> None:
         "sound.raft", "alarms",
     }  # fmt: skip
     assert len(figures) == len(results.figures)
-    for one in results.figures:
-        assert one.low <= one.median <= one.high, one
-        assert one.median > 0 or one.name in ("store.lost", "alarms"), one
-    shares = [one.median for name, one in figures.items() if name.startswith("stage.4.")]
+    for measured in results.figures:
+        assert measured.low <= measured.median <= measured.high, measured
+        assert measured.median > 0 or measured.name in ("store.lost", "alarms"), measured
+    shares = [measured.median for name, measured in figures.items() if name.startswith("stage.4.")]
     assert sum(shares) == pytest.approx(100, abs=0.1)
     assert "full marks for 1 of 1 seeds" in figures["grade.seed"].note
 
 
 @pytest.mark.slow
-def test_what_is_missing_is_told_with_the_reason(results: BenchmarkResults) -> None:
+def test_missing_figures_are_reported_with_a_reason(results: BenchmarkResults) -> None:
     assert results.ratios == {}
-    missing = {one.name: one.why for one in results.missing}
+    missing = {skipped.name: skipped.why for skipped in results.missing}
     assert missing == {
         "viewers, lecture, abuse, rewind, page, waits": LEFT_OUT,
         "ratios": NO_REFERENCE,
@@ -56,13 +56,13 @@ def test_what_is_missing_is_told_with_the_reason(results: BenchmarkResults) -> N
 
 
 @pytest.mark.slow
-def test_results_survive_being_json(results: BenchmarkResults) -> None:
+def test_results_round_trip_through_json(results: BenchmarkResults) -> None:
     assert msgspec.json.decode(msgspec.json.encode(results), type=BenchmarkResults) == results
     assert results.quick
     assert not run_suite((), FULL).quick
 
 
-def test_they_run_in_their_own_order_and_one_that_fails_stops_no_other(
+def test_benchmarks_run_in_a_fixed_order_and_continue_after_a_failure(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     def broken(_: Bench) -> None:
@@ -73,17 +73,19 @@ def test_they_run_in_their_own_order_and_one_that_fails_stops_no_other(
     titles: list[str] = []
     results = run_suite(["two", "one"], TINY, announce=titles.append)
     assert titles == ["first", "second"]
-    assert [(one.name, one.why) for one in results.missing] == [("one", "ValueError: of its own")]
-    assert [one.name for one in results.figures] == ["x"]
+    assert [(skipped.name, skipped.why) for skipped in results.missing] == [
+        ("one", "ValueError: of its own")
+    ]
+    assert [measured.name for measured in results.figures] == ["x"]
 
 
 # --- Figures --------------------------------------------------------------------------------------
 
 
 def test_a_figure_is_the_median_with_the_extremes_and_its_target() -> None:
-    one = figure("grade.seed", "s", [3.0, 1.0, 2.0, 10.0], "seconds")
-    assert (one.median, one.low, one.high, one.repeats) == (2.5, 1.0, 10.0, 4)
-    assert (one.target, one.met, one.note) == (None, None, "seconds")
+    result = figure("grade.seed", "s", [3.0, 1.0, 2.0, 10.0], "seconds")
+    assert (result.median, result.low, result.high, result.repeats) == (2.5, 1.0, 10.0, 4)
+    assert (result.target, result.met, result.note) == (None, None, "seconds")
     assert figure("x", "s", [0.0123456789]).median == 0.01235
     good = figure("ratio.scenario.100", "times", [30.0])
     assert (good.target, good.met) == ("at least 30", True)
@@ -96,7 +98,7 @@ def test_a_figure_is_the_median_with_the_extremes_and_its_target() -> None:
     ("value", "text"),
     [(0.01234567, "0.01235"), (12.345, "12.35"), (999.96, "1000"), (123456.7, "123,457"), (0, "0")],
 )
-def test_numbers_are_written_as_people_do(value: float, text: str) -> None:
+def test_numbers_are_formatted_readably(value: float, text: str) -> None:
     assert number(value) == text
 
 
@@ -138,9 +140,9 @@ def seeds(bench: Bench, monkeypatch: pytest.MonkeyPatch) -> list[int]:
     """Our own runs take half a second and one for a thousand creates; the value: their seeds."""
     played: list[int] = []
 
-    def write_run(one: whole_runs.Scenario, seed: int, folder: Path, **_: object) -> None:
+    def write_run(scenario: whole_runs.Scenario, seed: int, folder: Path, **_: object) -> None:
         assert isinstance(bench.clock, FakeClock)
-        bench.clock.now += 0.5 + one.keys / 1000
+        bench.clock.now += 0.5 + scenario.keys / 1000
         played.append(seed)
 
     monkeypatch.setattr(whole_runs, "write_run", write_run)
@@ -148,7 +150,7 @@ def seeds(bench: Bench, monkeypatch: pytest.MonkeyPatch) -> list[int]:
 
 
 @pytest.mark.slow
-def test_a_ratio_above_one_means_that_we_are_faster(bench: Bench, seeds: list[int]) -> None:
+def test_ratio_above_1_means_that_ringscope_is_faster(bench: Bench, seeds: list[int]) -> None:
     bench.reference = Scripted(Path("app"), base=2.4)
     bench.scale = replace(TINY, versus=(10, 200))
     whole_runs.scenario(bench)
@@ -168,7 +170,7 @@ def test_a_ratio_above_one_means_that_we_are_faster(bench: Bench, seeds: list[in
     ("done", "ratio", "note"), [(300, 2.0, "all 300 succeeded"), (200, 4.0, "100 of 300 were lost")]
 )
 @pytest.mark.slow
-def test_only_creates_beyond_the_first_hundred_that_succeeded_count(
+def test_store_ratio_counts_only_successful_creates_after_the_first_hundred(
     bench: Bench, done: int, ratio: float, note: str
 ) -> None:
     bench.reference = Scripted(Path("app"), base=30.0, each=0.002)
@@ -185,10 +187,10 @@ def test_only_creates_beyond_the_first_hundred_that_succeeded_count(
 def test_noise_larger_than_the_difference_gives_no_ratio(bench: Bench) -> None:
     bench.reference = bench.reference_9000 = Scripted(Path("app"), inserts=300)
     whole_runs.store(bench)
-    assert [one.name for one in bench.missing] == ["ratio.store.300"]
+    assert [skipped.name for skipped in bench.missing] == ["ratio.store.300"]
 
 
-def test_a_campaign_is_compared_in_a_row_and_side_by_side(
+def test_campaign_is_compared_sequentially_and_in_parallel(
     bench: Bench, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def command(*_: str) -> None:
@@ -210,7 +212,7 @@ def test_a_real_process_gives_ratios_or_a_reason(program: Program) -> None:
     assert run_suite(["scenario", "store"], TINY, few, many).ratios.keys() >= {"scenario.10"}
     failing = Reference(program("exit 1", "failing"))
     results = run_suite(["scenario", "store", "campaign"], TINY, failing)
-    missing = [one.name for one in results.missing[1:]]
+    missing = [skipped.name for skipped in results.missing[1:]]
     assert missing == ["ratio.scenario.10", "ratio.store.300", "campaign"]
 
 
@@ -218,13 +220,18 @@ def test_a_real_process_gives_ratios_or_a_reason(program: Program) -> None:
 
 
 def test_the_comparison_is_made_at_the_references_fanout() -> None:
-    one = whole_runs.create(10)
-    assert (one.peers, one.fanout, one.crud_test, one.ticks) == (10, 1, "CREATE", 700)
+    scenario = whole_runs.create(10)
+    assert (scenario.peers, scenario.fanout, scenario.crud_test, scenario.ticks) == (
+        10,
+        1,
+        "CREATE",
+        700,
+    )
 
 
 def test_a_key_is_created_then_read_then_updated() -> None:
     scenario = whole_runs.operations_of(6)
-    steps = [(one.tick, one.kind, one.key) for one in scenario.timeline]  # type: ignore[attr-defined]
+    steps = [(action.tick, action.kind, action.key) for action in scenario.timeline]  # type: ignore[attr-defined]
     assert steps == [
         (50, "create", "key0"), (50, "create", "key1"), (60, "read", "key0"), (60, "read", "key1"),
         (70, "update", "key0"), (70, "update", "key1"),
@@ -233,7 +240,7 @@ def test_a_key_is_created_then_read_then_updated() -> None:
 
 
 @pytest.mark.slow
-def test_lost_operations_are_told(bench: Bench, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_lost_operations_are_reported(bench: Bench, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(whole_runs, "_operate", lambda bench, scenario: (5, 1.0))
     bench.scale = replace(TINY, operations=(6,))
     whole_runs.operations(bench)

@@ -19,7 +19,7 @@ def _few(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(waits, "WAITS", {"help": Wait("help", "--help")})
 
 
-def test_who_begins_changes_and_a_ratio_above_one_means_that_we_are_faster(
+def test_installations_alternate_and_a_ratio_above_1_means_the_other_is_slower(
     bench: Bench, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     order = []
@@ -31,7 +31,7 @@ def test_who_begins_changes_and_a_ratio_above_one_means_that_we_are_faster(
     monkeypatch.setattr(Installation, "seconds", seconds)
     bench.other = Path("other")
     waits.waits(bench)
-    medians = {name: one.median for name, one in by_name(bench).items()}
+    medians = {name: figure.median for name, figure in by_name(bench).items()}
     assert medians == {"wait.help": 2.0, "other.wait.help": 3.0, "against.help": 1.5}
     assert order[4:] == [False, True, True, False]
 
@@ -62,6 +62,6 @@ def test_the_busy_scenario_has_a_thousand_operations() -> None:
     assert len(parse_scenario(waits.busy(), "busy").timeline) == 1_000 + 4
 
 
-def test_of_two_rates_the_higher_one_is_the_faster(bench: Bench) -> None:
+def test_higher_rate_counts_as_faster(bench: Bench) -> None:
     bench.add_sides("page.ring", "frame/s", [[30.0], [20.0]], "")
     assert by_name(bench)["against.page.ring"].median == 1.5

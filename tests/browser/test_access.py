@@ -77,7 +77,9 @@ def serious_in_both_themes(page: Page, where: str = "html") -> list[str]:
     return found
 
 
-def test_axe_finds_nothing_serious(open_page: OpenPage, run_at: RunAt) -> None:
+def test_workbench_has_no_serious_accessibility_violations(
+    open_page: OpenPage, run_at: RunAt
+) -> None:
     page = open_page(f"{run_at(240, TROUBLED, 'troubled')}?tick=191&peer=4")
     expect(action(page, "Crash")).to_be_visible()
     page.locator("[data-check]").first.click()
@@ -117,7 +119,7 @@ PAGES = [
 ]
 
 
-def test_axe_finds_nothing_serious_on_other_pages(open_page: OpenPage) -> None:
+def test_other_pages_have_no_serious_accessibility_violations(open_page: OpenPage) -> None:
     page = open_page("/nowhere")
     for path, text in PAGES:
         visit(page, path)
@@ -153,7 +155,7 @@ def test_canvases_are_drawn_with_forced_colours(open_page: OpenPage, run_at: Run
         )
 
 
-def test_the_focus_outlives_a_panel_and_the_actions_of_a_peer(page: Page, run_at: RunAt) -> None:
+def test_focus_is_restored_when_a_panel_or_a_peer_menu_closes(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(70, LONG, "long") + "?panel=scenario")
     main, panel = page.get_by_role("main"), page.get_by_role("region", name="Scenario")
     panel.press("Escape")
@@ -183,7 +185,7 @@ def test_a_new_page_is_focused_and_announced(page: Page, run_at: RunAt) -> None:
     expect(page.get_by_role("status").filter(has_text="New branch at tick 100")).to_be_visible()
 
 
-def test_what_takes_the_place_of_a_page_has_the_focus(page: Page, run_at: RunAt) -> None:
+def test_main_region_gets_the_focus_when_its_content_is_replaced(page: Page, run_at: RunAt) -> None:
     visit(page, f"{run_at(150)}?story=1")
     main = page.get_by_role("main")
     expect(page.locator("[data-peer]")).to_have_count(10)

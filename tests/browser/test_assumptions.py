@@ -13,7 +13,7 @@ from ringscope.benchmarks.browser import ask
 SNAPSHOT = Path(__file__).parents[1] / "hunting" / "textbook" / "snapshot.py"
 
 
-def test_unticking_an_assumption_shows_what_breaks(open_page, tmp_path):
+def test_unticking_an_assumption_makes_the_search_find_a_violation(open_page, tmp_path):
     page = open_page(viewport={"width": 1280, "height": 720})
     with serving(tmp_path / "instance", str(SNAPSHOT)) as address:
         body = {"scenario": "snapshot", "paused": True}

@@ -86,9 +86,7 @@ def test_the_tree_opens_a_branch_at_the_same_tick(page: Page, family: tuple[str,
     expect_tick(page, 179)
 
 
-def test_a_branch_is_renamed_and_deleted_and_deleting_undone(
-    page: Page, family: tuple[str, str]
-) -> None:
+def test_branch_can_be_renamed_deleted_and_restored(page: Page, family: tuple[str, str]) -> None:
     parent, branch = family
     visit(page, branch)
     open_branches(page)
@@ -110,7 +108,9 @@ def test_a_branch_is_renamed_and_deleted_and_deleting_undone(
     expect_tick(page, 179)
 
 
-def test_a_name_is_kept_when_one_goes_on_elsewhere(page: Page, family: tuple[str, str]) -> None:
+def test_new_branch_name_is_saved_when_the_field_loses_focus(
+    page: Page, family: tuple[str, str]
+) -> None:
     visit(page, family[1])
     open_branches(page)
     page.get_by_role("button", name="Rename").click()
@@ -158,7 +158,7 @@ def test_two_branches_are_compared_side_by_side_also_on_a_phone(
     assert page.evaluate("document.documentElement.scrollWidth") <= 360
 
 
-def test_an_operation_that_meets_the_opening_of_a_branch_is_refused_aloud(
+def test_operation_sent_while_a_branch_opens_is_refused_with_a_message(
     open_page: OpenPage, run_at: RunAt
 ) -> None:
     page = open_page(run_at(300, STORY, "story"))

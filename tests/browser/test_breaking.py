@@ -78,7 +78,9 @@ def test_a_crash_is_watched_until_the_group_has_recovered_and_is_undone(
     expect(victim).to_have_attribute("data-status", "alive")
 
 
-def test_a_click_on_a_peer_holds_time(page: Page, run_at: RunAt, post: Post) -> None:
+def test_selecting_a_peer_pauses_the_run_until_escape(
+    page: Page, run_at: RunAt, post: Post
+) -> None:
     run = run_at(130, LONG, "long")
     post(f"{run}/speed", {"speed": 5})
     visit(page, run)
@@ -91,7 +93,7 @@ def test_a_click_on_a_peer_holds_time(page: Page, run_at: RunAt, post: Post) -> 
     expect_state(page, "running")
 
 
-def test_escape_returns_to_the_peer_whose_action_has_gone_meanwhile(
+def test_escape_focuses_the_peer_after_the_focused_action_disappears(
     page: Page, run_at: RunAt, post: Post
 ) -> None:
     run = run_at(20, "MAX_NNB: 3\nTICKS: 30\nAT 20 FAIL 2\n", "ending")
@@ -181,7 +183,7 @@ def test_a_planned_action_is_undone_or_resumed(page: Page, run_at: RunAt, post: 
     expect(note).to_have_count(0)
 
 
-def test_a_key_held_down_acts_once(page: Page, run_at: RunAt) -> None:
+def test_held_keyboard_shortcut_acts_only_once(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(120, LONG, "long") + "?peer=3")
     expect(action(page, "Crash")).to_be_visible()
     # In one go: the answer to the first would deselect the peer.
@@ -194,7 +196,7 @@ def test_a_key_held_down_acts_once(page: Page, run_at: RunAt) -> None:
     assert injected(page) == ["AT 120 FAIL 3"]
 
 
-def test_an_action_in_the_past_says_that_it_creates_a_branch(page: Page, run_at: RunAt) -> None:
+def test_page_warns_that_acting_in_the_past_creates_a_branch(page: Page, run_at: RunAt) -> None:
     run = run_at(120)
     visit(page, f"{run}?tick=60")
     expect_text(page, "The past: acting starts a branch.")
@@ -270,7 +272,7 @@ def an_invalid_conf_opens_in_the_editor_with_all_its_mistakes(page: Page) -> Non
     expect(page.locator("[data-peer]")).to_have_count(5)
 
 
-def test_the_page_outlasts_a_lost_connection_and_a_deleted_run(
+def test_page_survives_a_lost_connection_and_a_deleted_run(
     open_page: OpenPage, run_at: RunAt, address: str
 ) -> None:
     run = run_at(120)
@@ -298,7 +300,7 @@ OUTAGE = timeline(
 
 
 @pytest.mark.parametrize("back", ["", "?tick=79"], ids=["now", "in a branch"])
-def test_a_store_that_waits_names_the_peers_and_is_cured_by_one_click(
+def test_blocked_store_names_the_awaited_peers_and_one_click_restarts_them(
     page: Page, run_at: RunAt, back: str
 ) -> None:
     visit(page, run_at(90, OUTAGE, "outage") + back)
@@ -309,7 +311,7 @@ def test_a_store_that_waits_names_the_peers_and_is_cured_by_one_click(
     assert injected(page) == [f"AT {tick} RESTART 4 KEEP", f"AT {tick} RESTART 5 KEEP"]
 
 
-def test_going_on_without_the_awaited_peers_first_says_what_it_risks(
+def test_continuing_without_the_awaited_peers_first_warns_of_the_risk(
     page: Page, run_at: RunAt
 ) -> None:
     visit(page, run_at(90, OUTAGE, "outage"))
@@ -328,7 +330,7 @@ def test_going_on_without_the_awaited_peers_first_says_what_it_risks(
         ("20 JOIN 5", 1, "Restart", "RESTART 3 KEEP"),
     ],
 )
-def test_restart_keeps_the_disk_and_losing_it_is_a_second_choice_if_there_is_a_store(
+def test_restart_keeps_the_disk_and_offers_disk_loss_only_with_a_store(
     page: Page, run_at: RunAt, first: str, choices: int, choice: str, line: str
 ) -> None:
     visit(page, run_at(50, timeline(4, first, "40 FAIL 3")))

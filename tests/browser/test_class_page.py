@@ -74,7 +74,7 @@ def test_a_row_links_to_its_lost_points(show: Show) -> None:
 
 
 @pytest.mark.parametrize("theme", ["light", "dark"])
-def test_it_is_accessible_on_a_phone(theme: str, show: Show) -> None:
+def test_class_page_is_accessible_on_a_phone(theme: str, show: Show) -> None:
     page = show(theme)
     page.get_by_role("link", name="class/ann").click()
     page.evaluate("for (const one of document.querySelectorAll('details')) one.open = true")

@@ -65,7 +65,9 @@ REJOIN = (
 )
 
 
-def test_a_run_by_older_rules_offers_those_of_today(open_page: OpenPage, run_at: RunAt) -> None:
+def test_run_under_older_rules_offers_a_comparison_with_the_newest_rules(
+    open_page: OpenPage, run_at: RunAt
+) -> None:
     page = open_page(run_at(40, REJOIN + "RULES: 6\n", "rejoin"))
     page.route("**/consistency?*", lambda _: None)
     offer = page.get_by_role("button", name=re.compile("rules 6.*compare with today's"))

@@ -31,7 +31,7 @@ def address(folder: Path) -> Iterator[str]:
         yield found
 
 
-def test_the_page_speaks_the_language_of_the_student_and_follows_each_save(
+def test_page_shows_the_students_messages_and_variables_and_follows_each_save(
     open_page: Callable[..., Page], address: str, folder: Path
 ) -> None:
     run = json.loads(ask(f"{address}/api/runs", {"scenario": "my-mp2", "tick": 200}))["id"]

@@ -60,7 +60,7 @@ def text(page: Page, run_at: RunAt) -> Locator:
     return open_text(page)
 
 
-def test_the_editor_is_loaded_only_when_it_is_opened(open_page: OpenPage, run_at: RunAt) -> None:
+def test_editor_is_loaded_only_when_opened(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(run_at(130, CONF, "mine"))
     loaded = "performance.getEntriesByType('resource').some(one => /codeEditor/.test(one.name))"
     expect(page.locator("[data-peer]")).to_have_count(10)
@@ -69,7 +69,9 @@ def test_the_editor_is_loaded_only_when_it_is_opened(open_page: OpenPage, run_at
     assert page.evaluate(loaded)
 
 
-def test_the_text_is_that_of_the_run_and_shows_the_cursor(page: Page, text: Locator) -> None:
+def test_editor_shows_the_scenario_of_the_run_and_marks_the_current_tick(
+    page: Page, text: Locator
+) -> None:
     expect_text(page, "not edited")
     expect(line(page, "# Ten peers, of which two crash.")).to_be_visible()
     expect(line(page, "AT 200 CREATE")).to_have_attribute("data-here", re.compile("tick 129"))
@@ -290,7 +292,7 @@ def test_the_editor_is_accessible_also_on_a_phone(open_page: OpenPage, run_at: R
     assert box["x"] + box["width"] <= 360
 
 
-def test_the_constants_of_a_node_are_a_form_that_writes_their_lines(
+def test_form_for_node_constants_writes_lines_into_the_scenario(
     open_page: OpenPage, run_at: RunAt
 ) -> None:
     page = open_page(run_at(10, "MAX_NNB: 5\nTICKS: 60\nNODE: gossip\n"))

@@ -29,7 +29,7 @@ def site(tmp_path: Path) -> Iterator[str]:
         server.shutdown()
 
 
-def test_it_asks_for_the_token_and_removes_it_from_the_address(
+def test_page_asks_for_the_token_and_removes_the_token_from_the_url(
     browser: Browser, site: str, tmp_path: Path
 ) -> None:
     (tmp_path / "token").write_text("secret")
@@ -66,7 +66,7 @@ def test_it_asks_for_the_token_and_removes_it_from_the_address(
         page.context.close()
 
 
-def test_it_polls_where_websockets_are_blocked(
+def test_page_polls_if_websockets_are_blocked(
     open_page: Callable[..., Page], run_at: Callable[..., str], address: str
 ) -> None:
     page = open_page()
@@ -79,7 +79,7 @@ def test_it_polls_where_websockets_are_blocked(
     expect(page.locator("[data-peer]")).to_have_count(10)
 
 
-def test_a_notebook_that_removes_the_frame_says_what_to_do(browser: Browser) -> None:
+def test_notebook_output_shows_advice_if_its_frame_is_removed(browser: Browser) -> None:
     html = rs.run("MAX_NNB: 2\nTICKS: 9\n")._repr_html_()
     with browser.new_context() as context:
         page = context.new_page()

@@ -19,7 +19,7 @@ ANSWERS = [
 ]
 
 
-def test_ready_questions_are_answered_with_one_click(open_page: OpenPage) -> None:
+def test_preset_experiment_runs_with_one_click(open_page: OpenPage) -> None:
     page = open_page("/experiment")
     options = page.get_by_label("Vary").get_by_role("option")
     expect(options.first).to_have_text("Peers (MAX_NNB)")
@@ -33,7 +33,7 @@ def test_ready_questions_are_answered_with_one_click(open_page: OpenPage) -> Non
         expect(conclusion).to_be_in_viewport()
 
 
-def test_a_setting_that_is_varied_in_vain_is_named(open_page: OpenPage) -> None:
+def test_varying_a_setting_without_effect_shows_a_note(open_page: OpenPage) -> None:
     page = open_page("/experiment")
     page.get_by_label("Vary").select_option("KEYS")
     page.get_by_label("Values").fill("5, 10")
