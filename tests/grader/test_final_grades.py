@@ -39,7 +39,7 @@ def cells(result):
     return {row[0]: row[3] for row in [*csv.reader(StringIO(result.stdout))][1:]}
 
 
-def test_the_maximum_follows_the_edition():
+def test_maximum_points_of_mp1_depend_on_the_edition():
     maxima = [compute_maxima(edition)["mp1"] for edition in ("2014", "2015", "2015-accuracy")]
     assert maxima == [80, 90, 100]
 
@@ -66,7 +66,7 @@ def test_a_classmate_without_a_program_does_not_change_the_maximum(invoke):
     ("SA2", "Cy"), ("sa (2)", None), ("sa-2", None), ("sa_sb", None), ("Ann Lee", None),
     ("annlee", "Anna Lee"), ("team_1", "Dee"), ("team1 (2)", None),
 ])  # fmt: skip
-def test_a_name_with_two_readings_is_nobodys(folder, name):
+def test_ambiguous_folder_name_matches_no_student(folder, name):
     students = [
         Enrolled("Ann Lee", aliases=["sa"]), Enrolled("Bob", aliases=["sb"]),
         Enrolled("Cy", aliases=["sa2"]), Enrolled("Anna Lee", aliases=["annlee"]),
@@ -113,7 +113,7 @@ def totals(result):
     return {row["path"]: row["total"] for row in csv.DictReader(StringIO(result.stdout))}
 
 
-def test_namesakes_keep_their_own_rows(invoke):
+def test_students_with_the_same_name_get_separate_rows(invoke):
     Path("list.txt").write_text("Ann Lee <sa@x.edu>\nAnn Lee <sa2@x.edu>\n")
     written(Path("class"), {"sa/read.log": golden("read"), "sa2/create.log": golden("create")})
     result = invoke("grade-log", "class", "--roster", "list.txt", "--format", "csv")
@@ -135,12 +135,12 @@ def test_a_correction_finds_a_student_of_a_download_by_the_rosters_names(invoke,
     assert totals(invoke("grade-log", "class", *options)) == {"class/sa": "0", "class/sb": "43"}
 
 
-def test_a_log_in_another_folder_does_not_win_by_its_name(invoke):
+def test_old_log_in_a_subfolder_is_not_preferred_because_of_its_name(invoke):
     written(Path("class/sa"), {"ann_read.log": golden("read"), "old/read.log": "131\n"})
     assert cells(invoke("grade-log", "class", *CANVAS)) == {"Ann": "47.78"}
 
 
-def test_two_series_of_two_runs_have_no_run_with_lost_messages(invoke):
+def test_second_series_of_logs_is_not_taken_for_the_message_drop_run(invoke):
     for folder, extra in ("v1", ""), ("v2", "\n"):
         logs = {
             "dbg.log": golden("singlefailure") + extra,
@@ -151,7 +151,7 @@ def test_two_series_of_two_runs_have_no_run_with_lost_messages(invoke):
 
 
 @pytest.mark.parametrize("name", ["class/sa/read_log.pdf", "class/sa/sa_read.log", "late/sa.rar"])
-def test_a_file_that_may_hold_the_missing_log_is_a_doubt(invoke, name):
+def test_grade_is_withheld_if_an_unreadable_file_may_hold_the_missing_log(invoke, name):
     for login in "sa", "sb":
         written(Path("class", login), logs_of("create"))
     written(Path(), {name: b"Rar!\x1a\x07\0" if name.endswith("rar") else b"%PDF-1.4\n"})
@@ -164,7 +164,9 @@ def test_a_file_that_may_hold_the_missing_log_is_a_doubt(invoke, name):
 @pytest.mark.parametrize(("files", "is_in_doubt"), [
     ({"mp1.rar": b"Rar!\x1a\x07\0"}, True), ({"report/Makefile": "all:"}, False),
 ])  # fmt: skip
-def test_a_closed_archive_may_be_the_other_assignment(invoke, files, is_in_doubt):
+def test_grade_is_withheld_if_an_unreadable_archive_may_hold_the_other_assignment(
+    invoke, files, is_in_doubt
+):
     hand_in("sa/mp2", "true")
     hand_in("sb/mp2")
     for login in "sa", "sb":
@@ -176,7 +178,7 @@ def test_a_closed_archive_may_be_the_other_assignment(invoke, files, is_in_doubt
 
 @pytest.mark.slow
 @NEEDS_MAKE
-def test_a_misnamed_solution_is_no_certain_0(invoke):
+def test_misnamed_solution_is_not_exported_as_zero_points(invoke):
     hand_in("sa")
     shutil.copytree("class/sa", "skeleton")
     written(Path("class/sb"), {"MP2Node (1).cpp": ""})
@@ -200,7 +202,7 @@ def test_two_nodes_with_the_same_files_keep_their_own_results_in_a_book(invoke):
         assert [json.loads(line)["points"] for line in lines] == [10, 0]
 
 
-def test_one_run_counts_once(invoke):
+def test_copied_log_is_not_counted_for_a_second_scenario(invoke):
     single, multi = golden("singlefailure"), golden("multifailure")
     written(Path("sa"), {"dbg.log": single, "dbg (1).log": single, "dbg2.txt": multi})
     assert json.loads(invoke("grade-log", "sa", "--format", "json").stdout)["total"] == 60
@@ -255,7 +257,7 @@ def test_junit_fails_with_the_exit_code_if_only_the_best_run_passes(invoke):
 
 @pytest.mark.slow
 @NEEDS_MAKE
-def test_a_node_that_runs_out_of_time_is_told_the_limit_and_the_line(invoke):
+def test_node_timeout_reports_the_time_limit_and_the_source_line(invoke):
     node = (
         "import ringscope as rs\nclass Waits(rs.Node):\n    def start(self):\n"
         "        self.members = {}\n        while True: sorted(range(3000))\n"
@@ -285,7 +287,7 @@ def test_a_broken_skeleton_is_refused_before_anybody_is_graded(invoke):
     ("Grade,Scale,Grade can be changed", ',"Fail\nPass",Yes', 2, "the scale 'Fail, Pass'"),
     ("Grade,Scale,Grade can be changed", ',"1\n100",Yes', 2, "the scale '1, 100'"),
 ])  # fmt: skip
-def test_moodle_gets_no_row_that_it_would_skip(invoke, headings, row, code, said):
+def test_moodle_export_omits_locked_rows_and_refuses_scales(invoke, headings, row, code, said):
     written(Path("class/Ann_201_assignsubmission_file_"), logs_of(*STORE_LOGS))
     worksheet = (
         f"Identifier,Full name,{headings},Last modified (grade)\nParticipant 201,Ann,{row},-"
@@ -297,7 +299,7 @@ def test_moodle_gets_no_row_that_it_would_skip(invoke, headings, row, code, said
 
 
 @pytest.mark.slow
-def test_members_with_different_grades_get_pages_of_their_own(client):
+def test_group_members_with_different_grades_get_separate_pages(client):
     logs = {f"{team}/read.log": golden("read") for team in ("red", "blue")}
     groups = {"groups.csv": "name,id,group\nAnn,1,red\nBob,2,red\nCy,3,blue\nDee,4,green\n"}
     grading = client.post("/api/grade-log", data=form(log=logs, roster=groups)).json
@@ -323,7 +325,7 @@ def test_a_student_in_two_sections_has_one_corrected_row(invoke):
     assert totals(invoke("grade-log", "class", *options)) == {"class/ann": "5"}
 
 
-def test_logs_of_another_assignment_than_the_named_one_are_no_pass(invoke):
+def test_grade_log_fails_if_the_logs_are_of_another_assignment_than_requested(invoke):
     written(Path("sa"), logs_of(*STORE_LOGS))
     result = invoke("grade-log", "sa", "--kind", "mp1", "--format", "gradescope")
     assert (result.exit_code, result.stdout) == (2, "")

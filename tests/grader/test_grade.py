@@ -78,7 +78,9 @@ def test_a_missing_log_loses_its_points_and_is_named(perfect: dict[str, Lines]) 
     assert not grade.full_marks
 
 
-def test_a_set_of_one_scenario_has_only_its_points(perfect: dict[str, Lines]) -> None:
+def test_log_set_with_a_single_scenario_has_only_the_points_of_that_scenario(
+    perfect: dict[str, Lines],
+) -> None:
     logs = written(perfect, "mp2")
     grade = grade_log_set(LogSet("ann", "mp2").with_logs({"read": MemoryLog(logs["read"])}))
     assert (grade.section.total, grade.section.max) == (40, 40)
@@ -92,15 +94,15 @@ def test_the_rules_are_scaled_to_the_number_of_peers(scenarios: dict[str, Scenar
         b" 2.0.0.0:0 [100] Node failed at time=100\n"
         b" 1.0.0.0:0 [120] Node 2.0.0.0:0 removed at time 120\n"
     )
-    one = LogSet("ann", "mp1", scenario=scenario).with_logs({"two": MemoryLog(log)})
-    grade = grade_log_set(one, "both")
+    two_peers = LogSet("ann", "mp1", scenario=scenario).with_logs({"two": MemoryLog(log)})
+    grade = grade_log_set(two_peers, "both")
     assert points(grade) == {"single.join": 10, "single.completeness": 10, "single.accuracy": 10}
     assert grade.strict is not None
     assert grade.strict.checks[0].id == "strict.single.join"
     assert grade.strict.checks[0].passed
 
 
-def test_both_rubrics_have_sections_of_their_own(perfect: dict[str, Lines]) -> None:
+def test_official_and_strict_rubrics_have_separate_sections(perfect: dict[str, Lines]) -> None:
     def graded(rubric: Rubric) -> GradedLogSet:
         return grade_log_set(log_set("mp2", written(perfect, "mp2")), rubric)
 
@@ -169,7 +171,9 @@ def test_a_log_with_too_many_lines_is_graded_without_explanations(
         ),
     ],
 )
-def test_an_unreadable_log_is_the_problem_of_its_set(error: Exception, problem: str) -> None:
+def test_unreadable_log_is_reported_as_a_problem_of_the_log_set(
+    error: Exception, problem: str
+) -> None:
     grade = grade_log_set(log_set("mp2", {"read": error}))
     assert (grade.problem, grade.kind, grade.official) == (problem, "mp2", None)
     assert not grade.full_marks
@@ -180,13 +184,13 @@ def test_an_exception_in_the_grader_is_reported_as_a_bug() -> None:
     assert grade.problem == "this is a bug in Ringscope (ZeroDivisionError: oops)"
 
 
-def test_a_set_with_a_problem_keeps_it() -> None:
+def test_problem_of_a_log_set_is_passed_on_to_the_grade() -> None:
     grade = grade_log_set(LogSet("bob", None, problem="there are no logs in it"))
     assert (grade.path, grade.kind, grade.problem) == ("bob", None, "there are no logs in it")
 
 
 @pytest.mark.slow
-def test_a_key_that_is_an_endless_expression_exceeds_the_time_limit() -> None:
+def test_key_that_causes_endless_regex_backtracking_exceeds_the_time_limit() -> None:
     key = "\\(a*\\)*\\(a*\\)*b"
     create = f" 1.0.0.0:0 [9] CREATE OPERATION KEY: {key} VALUE: v at time: 9\n"
     success = " 1.0.0.0:0 [9] server: create success key=" + "a" * 60 + "\n"

@@ -25,16 +25,16 @@ def book(*grades):
 
 
 def counted(book):
-    return [one.name for row in book.rows for one in row.grades.values()]
+    return [program.name for row in book.rows for program in row.grades.values()]
 
 
 @pytest.mark.parametrize("order", [1, -1])
-def test_of_two_programs_for_one_assignment_the_better_counts(order):
+def test_better_of_two_programs_for_the_same_assignment_counts(order):
     assert counted(book(*[grade("old", 30), grade("new", 31)][::order])) == ["new"]
     assert counted(book(*[grade("broken", 0, built=False), grade("runs", 0)][::order])) == ["runs"]
 
 
-def test_programs_of_other_students_or_assignments_are_no_rivals():
+def test_programs_of_different_students_or_assignments_all_count():
     others = grade("a", 30), grade("b", 90, kind="mp2"), grade("c", 60, student="bob")
     assert counted(book(*others)) == ["a", "b", "c"]
 
@@ -46,7 +46,7 @@ def test_a_platform_gets_the_better_assignment_unless_the_course_names_both():
         assert [graded.kind for graded in chosen.list_scored_sets(chosen.rows[0])] == kinds
 
 
-def test_a_student_sees_only_the_points_of_a_hidden_test_and_all_of_another():
+def test_student_sees_only_points_of_hidden_tests_and_details_of_public_tests():
     why = LostPoints("secret rule", "secret", "secret")
     public = Check("read.1", "Reads", 1, 3, False, "secret", [LogEvidence(1, 2, "secret")])
     public = replace(public, tick=2, explanation=why)

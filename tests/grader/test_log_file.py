@@ -88,7 +88,7 @@ def test_the_kept_lines_get_the_grade_of_the_whole_text(
 
 
 @pytest.mark.parametrize("before", [0, 500, 1800, 4000])
-def test_grep_prints_no_lines_from_the_buffer_with_the_first_nul_on(
+def test_grep_prints_no_lines_from_the_first_buffer_with_a_nul_byte_onwards(
     before: int, perfect: dict[str, Lines]
 ) -> None:
     debug = [" 1.0.0.0:0 [7] " + "x" * 85] * before
@@ -102,14 +102,14 @@ def test_grep_prints_no_lines_from_the_buffer_with_the_first_nul_on(
     assert len(text.lines) > 400
 
 
-def test_a_line_without_a_tick_has_that_of_the_line_before_it_even_if_that_is_not_kept() -> None:
+def test_line_without_a_tick_inherits_the_tick_even_from_a_discarded_line() -> None:
     log = b" 1.0.0.0:0 [5] joined\n 1.0.0.0:0 [7] debug\njoined\nremoved\n 1.0.0.0:0 [9] x\nend"
     assert [(line.number, line.tick, line.text) for line in read(log).lines] == [
         (1, 5, " 1.0.0.0:0 [5] joined"), (3, 7, "joined"), (4, 7, "removed"), (6, 9, "end"),
     ]  # fmt: skip
 
 
-def test_other_lines_are_counted_and_the_first_ones_shown() -> None:
+def test_discarded_lines_are_counted_and_the_first_few_are_shown() -> None:
     debug = b"".join(b" 1.0.0.0:0 [%d] gossip %d\n" % (n, n) for n in range(1200))
     text = read(b"131\n\n [0] APP\n" + debug + b" 1.0.0.0:0 [9] Node 2.0.0.0:0 joined at time 9")
     assert len(text.lines) == 3
@@ -131,7 +131,7 @@ def test_other_lines_are_counted_and_the_first_ones_shown() -> None:
     ],
 )
 def test_notes_name_peculiarities_of_the_file(data: bytes, note: str) -> None:
-    assert any(note in one for one in read(data).notes)
+    assert any(note in text for text in read(data).notes)
 
 
 def test_an_ordinary_log_has_no_notes(perfect: dict[str, Lines]) -> None:
@@ -175,8 +175,8 @@ def read_repeated(piece: bytes, times: int) -> LogExcerpt:
 def test_many_repeated_joins_are_kept_once(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(log_file, "MANY_LINES", 100)
     joins = b"".join(
-        b" %d.0.0.0:0 [3] Node %d.0.0.0:0 joined at time 3\n" % (one, other)
-        for one in range(1, 11)
+        b" %d.0.0.0:0 [3] Node %d.0.0.0:0 joined at time 3\n" % (peer, other)
+        for peer in range(1, 11)
         for other in range(1, 11)
     )
     text = read_repeated(joins, 300)

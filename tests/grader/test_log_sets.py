@@ -36,11 +36,11 @@ def found(path: Path, conf: str | None = None) -> list[tuple[str, str | None, li
     scenario = None if conf is None else load_scenario(shipped()[conf])
     return [
         (
-            one.path.removeprefix(path.as_posix()).lstrip("/"),
-            one.kind,
-            [one.problem] if one.problem else list(one.logs),
+            log_set.path.removeprefix(path.as_posix()).lstrip("/"),
+            log_set.kind,
+            [log_set.problem] if log_set.problem else list(log_set.logs),
         )
-        for one in find_log_sets(path, scenario)
+        for log_set in find_log_sets(path, scenario)
     ]
 
 
@@ -73,12 +73,12 @@ def test_a_folder_of_both_assignments_is_two_sets(tmp_path: Path) -> None:
     assert found(tmp_path) == [("", "mp1", list(MP1)), ("", "mp2", list(MP2))]
 
 
-def test_a_missing_log_is_still_wanted(tmp_path: Path) -> None:
+def test_log_set_with_a_missing_log_still_expects_all_scenarios(tmp_path: Path) -> None:
     [log_set] = find_log_sets(fill(tmp_path, "read.log"))
     assert (list(log_set.logs), (*log_set.evidence,)) == (["read"], MP2)
 
 
-def test_the_folder_that_ringscope_run_writes_is_a_set(tmp_path: Path) -> None:
+def test_output_folder_of_ringscope_run_is_recognised_as_log_sets(tmp_path: Path) -> None:
     fill(tmp_path, *(f"{name}/dbg.log" for name in (*MP1, "read")), "own/dbg.log", "read/stats.log")
     assert found(tmp_path) == [("", "mp1", list(MP1)), ("", "mp2", ["read"])]
 
@@ -93,14 +93,14 @@ def test_the_folder_that_ringscope_run_writes_is_a_set(tmp_path: Path) -> None:
         ("13", b"", "mp2", ["delete", "update"]),
     ],
 )
-def test_numbered_names_of_former_years_are_known(
+def test_numbered_log_names_of_earlier_years_are_recognised(
     numbers: str, log: bytes, kind: str, tests: list[str], tmp_path: Path
 ) -> None:
     fill(tmp_path, *(f"dbg.{number}.log" for number in numbers), content=log)
     assert found(tmp_path) == [("", kind, tests)]
 
 
-def test_a_log_with_the_scenarios_name_goes_before_others(tmp_path: Path) -> None:
+def test_log_named_after_its_scenario_is_preferred(tmp_path: Path) -> None:
     fill(tmp_path, "create.log", "create/dbg.log", "dbg.0.log", content=STORE_LOG)
     [log_set] = find_log_sets(tmp_path)
     assert set(log_set.notes) == {
@@ -146,9 +146,9 @@ def test_zips_in_a_folder_are_submissions(tmp_path: Path) -> None:
 def test_a_folder_without_logs_is_a_set_with_a_problem(
     names: list[str], problem: str, tmp_path: Path
 ) -> None:
-    [one] = find_log_sets(fill(tmp_path, *names))
-    assert one.problem
-    assert problem in one.problem
+    [log_set] = find_log_sets(fill(tmp_path, *names))
+    assert log_set.problem
+    assert problem in log_set.problem
 
 
 @pytest.mark.posix("symbolic links")
@@ -175,9 +175,9 @@ def test_the_user_can_name_the_scenario_of_a_log(tmp_path: Path) -> None:
     fill(tmp_path, "dbg.log")
     assert found(tmp_path / "dbg.log", "read") == [("", "mp2", ["read"])]
     assert found(tmp_path, "multifailure") == [("", "mp1", ["multifailure"])]
-    [one] = find_log_sets(tmp_path / "dbg.log")
-    assert one.problem
-    assert "as in --conf read (it has no line of the course's program)" in one.problem
+    [log_set] = find_log_sets(tmp_path / "dbg.log")
+    assert log_set.problem
+    assert "as in --conf read (it has no line of the course's program)" in log_set.problem
 
 
 @pytest.mark.parametrize(
@@ -197,8 +197,8 @@ def test_an_unnamed_log_is_graded_as_its_likeliest_scenario(
 ) -> None:
     fill(tmp_path, "dbg.log", content=log)
     for path in (tmp_path, tmp_path / "dbg.log"):
-        [one] = find_log_sets(path)
-        assert hint in one.notes[0]
+        [log_set] = find_log_sets(path)
+        assert hint in log_set.notes[0]
 
 
 def test_the_name_of_a_file_can_be_its_scenario(tmp_path: Path) -> None:
@@ -214,12 +214,12 @@ def test_the_named_scenario_applies_to_every_dbg_log_of_a_class(tmp_path: Path) 
 
 def test_a_scenario_that_no_rule_covers_cannot_be_graded(tmp_path: Path) -> None:
     fill(tmp_path, "dbg.log")
-    [one] = find_log_sets(tmp_path / "dbg.log", parse_scenario("MAX_NNB: 10", "own"))
-    assert one.problem
-    assert "neither SINGLE_FAILURE nor CRUD_TEST" in one.problem
+    [log_set] = find_log_sets(tmp_path / "dbg.log", parse_scenario("MAX_NNB: 10", "own"))
+    assert log_set.problem
+    assert "neither SINGLE_FAILURE nor CRUD_TEST" in log_set.problem
 
 
-def test_a_missing_path_is_a_problem(tmp_path: Path) -> None:
+def test_missing_path_is_reported_as_a_problem(tmp_path: Path) -> None:
     assert found(tmp_path / "no") == [("", None, ["there is no such file or folder"])]
 
 
@@ -256,7 +256,7 @@ def test_a_zip_is_read_like_a_folder(in_zip: InZip) -> None:
             },
         )
     )
-    assert [(one.path, one.kind) for one in sets] == [
+    assert [(log_set.path, log_set.kind) for log_set in sets] == [
         ("class/ann", "mp2"),
         ("class/bob", "mp2"),
         ("class/eve", None),
@@ -265,7 +265,7 @@ def test_a_zip_is_read_like_a_folder(in_zip: InZip) -> None:
     assert sets[0].size == 5
 
 
-def test_a_zip_is_read_without_unpacking_it(tmp_path: Path) -> None:
+def test_zip_is_read_without_being_unpacked(tmp_path: Path) -> None:
     fill(tmp_path, "a.zip", content=zipped(**{"create.log": b"one"}))
     [log_set] = find_log_sets(tmp_path / "a.zip")
     assert content(log_set.logs["create"]) == b"one"
@@ -350,7 +350,7 @@ def test_a_file_that_is_not_a_zip_is_an_error(data: bytes, in_zip: InZip) -> Non
         in_zip(data)
 
 
-def test_a_damaged_member_is_an_error_when_it_is_read(in_zip: InZip) -> None:
+def test_reading_a_damaged_zip_member_is_an_error(in_zip: InZip) -> None:
     data = bytearray(zipped(**{"create.log": random.Random(1).randbytes(300), "read.log": b"fine"}))
     data[60:90] = bytes(30)
     [log_set] = in_zip(bytes(data))

@@ -39,7 +39,7 @@ def answer(role: str, peer: int, tick: int, what: str = "create success", number
 # --- peers ----------------------------------------------------------------------------------------
 
 
-def test_a_peer_starts_with_the_first_line_that_it_logs_or_that_names_it() -> None:
+def test_peer_starts_at_its_first_log_line_or_first_mention() -> None:
     run = reconstruct(
         " 1.0.0.0:0 [0] APP",
         " 2.0.0.0:0 [0] APP",
@@ -51,7 +51,7 @@ def test_a_peer_starts_with_the_first_line_that_it_logs_or_that_names_it() -> No
     assert Replay(run).snapshot(1).peers[0].state == "waiting"
 
 
-def test_a_peer_that_removes_a_member_has_listed_it_from_the_start() -> None:
+def test_removal_without_a_join_implies_that_the_member_was_listed_from_the_start() -> None:
     run = reconstruct(
         " 1.0.0.0:0 [6] Node 2.0.0.0:0 joined at time 6",
         " 3.0.0.0:0 [7] Trying to join...",
@@ -129,7 +129,7 @@ def test_an_operation_whose_coordinator_fails_is_lost() -> None:
 
 
 @pytest.mark.parametrize("number", ["", "-4", "0", "99999999999999999999"])
-def test_odd_transactions_still_belong_to_their_operation(number: str) -> None:
+def test_answers_with_unusual_transaction_ids_belong_to_their_operation(number: str) -> None:
     [asked] = operations(
         ASK,
         *(answer("server", peer, 6, number=number) for peer in (3, 4, 5)),
@@ -145,7 +145,7 @@ def test_a_result_with_another_transaction_belongs_to_the_operation_of_its_coord
     assert asked.outcome == "success"
 
 
-def test_a_second_attempt_is_another_operation() -> None:
+def test_second_attempt_is_a_separate_operation() -> None:
     first, second = operations(
         ASK,
         answer("server", 3, 6, number="1"),
@@ -157,7 +157,7 @@ def test_a_second_attempt_is_another_operation() -> None:
     assert [a.peer for a in second.answers] == [4]
 
 
-def test_a_late_copy_is_made_by_stabilisation() -> None:
+def test_late_copy_is_attributed_to_stabilisation() -> None:
     run = reconstruct(ASK, answer("server", 3, 6), answer("server", 4, 40, number="70"))
     [asked] = Replay(run).history.operations
     assert [a.peer for a in asked.answers] == [3]
@@ -190,7 +190,7 @@ def test_too_many_records_are_an_error() -> None:
         reconstruct_run(log_of(*[ASK] * 4), limits=LIMITS._replace(records=3))
 
 
-def test_too_much_work_is_an_error() -> None:
+def test_log_that_exceeds_the_replay_work_limit_is_an_error() -> None:
     lines = [f" 1.0.0.0:0 [{t}] Node {1 + t % 2}.3.0.0:0 joined at time {t}" for t in range(900)]
     with pytest.raises(IntakeError, match="joins, removals and copies than a replay shows"):
         reconstruct_run(log_of(*lines), limits=LIMITS._replace(work=100_000))

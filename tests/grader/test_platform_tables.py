@@ -65,7 +65,7 @@ def test_a_column_is_taken_only_if_its_title_names_no_other_work(title, is_taken
 
 
 @pytest.mark.parametrize("asked", ["MP2 Report", "mp2 report (7)", "7", "mp2=MP2 Report"])
-def test_staff_choose_among_columns_that_fit_alike(asked):
+def test_staff_must_choose_a_column_if_several_match(asked):
     columns = {"MP2 (5)": [], "Key-Value Store (6)": [], "MP2 Report (7)": []}
     with pytest.raises(IntakeError, match="--column"):
         cells(sheet_of([{"mp2": 90}], columns))
@@ -73,14 +73,14 @@ def test_staff_choose_among_columns_that_fit_alike(asked):
     assert cells(chosen) == {"Ann": {"MP2 Report (7)": "90"}}
 
 
-def test_a_misspelt_column_is_not_made_anew():
+def test_misspelt_column_is_refused_instead_of_created():
     with pytest.raises(IntakeError, match=r"it has MP2 \(5\)"):
         cells(sheet_of([{"mp2": 90}], {"MP2 (5)": []}, columns=["MP 22"]))
     assert cells(sheet_of([{"mp2": 9}], {"Quiz (5)": []}, columns=["new"])) == {"Ann": {"MP2": "9"}}
 
 
 @pytest.mark.parametrize(("having", "kinds"), [(2, ["mp2"]), (3, ["mp1", "mp2"])])
-def test_an_assignment_counts_if_more_than_half_have_handed_it_in(having, kinds):
+def test_assignment_counts_if_more_than_half_of_the_students_submitted(having, kinds):
     points = [BOTH] * having + [{"mp2": 60}] * (4 - having)
     assert sheet_of(points).assignments == kinds
     assert sheet_of(points, assignments=["mp1"]).assignments == ["mp1"]
@@ -93,14 +93,16 @@ def test_without_a_roster_an_incomplete_row_is_left_out_and_named():
 
 
 @pytest.mark.slow
-def test_no_import_deletes_a_grade_or_an_excuse_and_each_change_is_listed():
+def test_export_never_deletes_a_grade_or_excused_status_and_lists_each_change():
     for seed in range(300):
         chance = random.Random(seed)
         kinds = ([], ["mp1"], ["mp2"], ["mp1", "mp2"], ["mp1", "mp2"])
         points = [{kind: chance.choice([0, 70]) for kind in chance.choice(kinds)} for _ in NAMES]
         points[0] = points[0] or {"mp2": 5}
         titles = "MP1 (1)", "MP2 (2)", "MP2 Report (3)"
-        before = {one: chance.choices(["", "EX", "70.00", "0.00", "85,5"], k=4) for one in titles}
+        before = {
+            title: chance.choices(["", "EX", "70.00", "0.00", "85,5"], k=4) for title in titles
+        }
         sheet, changed = sheet_of(points, before), set()
         for name, row in cells(sheet).items():
             for title, cell in row.items():
@@ -114,7 +116,7 @@ def test_no_import_deletes_a_grade_or_an_excuse_and_each_change_is_listed():
         assert {(c.student, c.column, c.before, c.after) for c in table.changes} == changed, seed
 
 
-def test_moodle_gets_a_sum_only_if_the_worksheet_or_staff_say_so():
+def test_moodle_export_sums_assignments_only_if_worksheet_or_staff_require():
     def moodle(full, **choices):
         return cells(sheet_of([BOTH], {"Grade": []}, "Moodle", full, **choices), "moodle")
 
@@ -153,7 +155,7 @@ def test_without_a_maximum_staff_are_told_what_the_column_must_be_worth(columns)
     assert (table.maxima, "must be worth 90" in table.remarks[1]) == ({}, True)
 
 
-def test_a_correction_is_on_our_scale_and_may_have_a_fraction():
+def test_correction_is_in_ringscope_points_and_may_be_fractional():
     corrections = [Correction("Ann", 67.5, "late")]
     sheet = sheet_of([{"mp2": 90}], {"MP2 (5)": []}, full="10.00", corrections=corrections)
     assert cells(sheet) == {"Ann": {"MP2 (5)": "7.5"}}
@@ -169,7 +171,7 @@ def test_a_correction_is_on_our_scale_and_may_have_a_fraction():
 @pytest.mark.parametrize(("platform", "title", "most", "said"), [
     ("Canvas", "MP2 (5)", 180, "Warning"), ("Moodle", "Grade", 90, "Ann, since Moodle skips"),
 ])  # fmt: skip
-def test_a_correction_that_the_platform_cannot_mean_is_named(platform, title, most, said):
+def test_correction_above_the_platforms_limit_is_reported(platform, title, most, said):
     for points in most, most + 0.5:
         corrections = [Correction("Ann", points, "bonus")]
         sheet = sheet_of([{"mp2": 9}], {title: []}, platform, "10.00", corrections=corrections)
@@ -185,7 +187,7 @@ def test_a_fraction_is_read_with_a_point_or_a_comma(tmp_path, row):
     assert read_corrections(file) == [Correction("ann", 67.5, "late")]
 
 
-def test_a_grade_in_doubt_is_left_out_unless_staff_correct_it():
+def test_uncertain_grade_is_not_exported_unless_corrected():
     marks = [
         PersonMark("Ann", "1", "Canvas", {"mp2": 9}),
         PersonMark("Bob", "2", "Canvas", {"mp2": 0}, False),
@@ -196,7 +198,7 @@ def test_a_grade_in_doubt_is_left_out_unless_staff_correct_it():
 
 
 @pytest.mark.parametrize("order", [1, -1])
-def test_one_id_has_one_row_also_under_two_names(order):
+def test_student_id_under_two_names_gets_a_single_row(order):
     graded = [
         (Student(name, "1", "Canvas"), GradedLogSet(name, "mp2", Section(total, 90, ())))
         for name, total in [("Ann Lee", 9), ("Ann Young", 70)][::order]
@@ -205,16 +207,18 @@ def test_one_id_has_one_row_also_under_two_names(order):
 
 
 @pytest.mark.parametrize("order", [1, -1])
-def test_of_two_sets_of_logs_the_better_counts_up_to_full_marks(order):
+def test_better_of_two_log_sets_counts_capped_at_full_marks(order):
     def points(*totals):
         sets = [GradedLogSet("ann", "mp2", Section(total, 90, ())) for total in totals][::order]
-        [mark] = MarkSheet.of_logs([(Student("Ann", "1", ""), one) for one in sets], None).marks
+        [mark] = MarkSheet.of_logs(
+            [(Student("Ann", "1", ""), graded) for graded in sets], None
+        ).marks
         return mark.points["mp2"]
 
     assert (points(30, 31), points(89, 90), points(89, 91)) == (31, 90, 90)
 
 
-def test_corrections_replace_excuse_drop_and_add():
+def test_corrections_can_replace_excuse_drop_and_add_grades():
     corrections = [
         Correction("ann", 10, "at first"),
         Correction("Ann (0)", 75, "on appeal"),
@@ -226,7 +230,7 @@ def test_corrections_replace_excuse_drop_and_add():
     assert {who: row["MP2 (5)"] for who, row in cells(sheet).items()} == {
         "Ann": "75", "Bob": "EX", "Dee": "88",
     }  # fmt: skip
-    assert [one.before for one in platform_tables(sheet)[0].changes] == ["EX", "9"]
+    assert [change.before for change in platform_tables(sheet)[0].changes] == ["EX", "9"]
     assert (sheet.problems, len(sheet.remarks)) == ([], 4)
 
 
@@ -244,7 +248,7 @@ def test_a_correction_that_cannot_be_applied_is_a_problem(points, correction):
     'MP2;;\r\n\r\nName;Points;Reason;Assignment\r\nann;85,00;"late, but ill";mp 2\r\n;;\r\n',
     "\ufeffStudent\tAssignment\tGrade\tComment\nann\tmp2\t85.0\tlate, but ill",
 ])  # fmt: skip
-def test_corrections_are_read_as_people_save_them(tmp_path, text):
+def test_corrections_are_read_in_common_spreadsheet_formats(tmp_path, text):
     found = read_corrections(written(tmp_path, {"c.csv": text}) / "c.csv")
     assert found == [Correction("ann", 85, "late, but ill", "mp2")]
 

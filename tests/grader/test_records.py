@@ -77,7 +77,7 @@ def values(record: AnyRecord | None) -> tuple[object, ...]:
         ),
     ],
 )
-def test_lines_of_the_courses_framework(text: str, expected: tuple[object, ...]) -> None:
+def test_lines_of_the_course_framework_are_parsed(text: str, expected: tuple[object, ...]) -> None:
     assert values(parse(text)) == expected
 
 
@@ -110,7 +110,9 @@ def test_lines_of_the_courses_framework(text: str, expected: tuple[object, ...])
         ),
     ],
 )
-def test_lines_with_other_spellings(text: str, expected: tuple[object, ...]) -> None:
+def test_lines_with_alternative_spellings_are_parsed(
+    text: str, expected: tuple[object, ...]
+) -> None:
     assert values(parse(text)) == expected
 
 
@@ -129,11 +131,11 @@ def test_lines_with_other_spellings(text: str, expected: tuple[object, ...]) -> 
         "[",
     ],
 )
-def test_other_lines_have_no_record(text: str) -> None:
+def test_unrecognised_lines_have_no_record(text: str) -> None:
     assert parse(text) is None
 
 
-def test_lines_without_a_record_are_counted_and_the_first_ones_kept() -> None:
+def test_lines_without_a_record_are_counted_and_the_first_few_are_kept() -> None:
     text = "131\n\n [0] APP\n" + "what\n" * 7 + " 2.0.0.0:0 [9] Trying to join...\nthe end"
     records = parse_records(read_log(text))
     assert (records.lines, records.unknown) == (12, 8)
@@ -186,7 +188,7 @@ def test_results_are_parsed_with_any_key_and_value(
 
 @pytest.mark.slow
 @given(st.text(max_size=200))
-def test_no_text_is_an_error(text: str) -> None:
+def test_parsing_arbitrary_text_never_raises(text: str) -> None:
     records = Records()
     for line in read_log(text):
         records.add(line)
@@ -203,14 +205,14 @@ def test_no_text_is_an_error(text: str) -> None:
     ],
 )  # fmt: skip
 @pytest.mark.parametrize("filling", [" ", ".", ", value ", "1", " at time", "\x01"])
-def test_the_time_for_a_line_is_proportional_to_its_length(start: str, filling: str) -> None:
+def test_parsing_time_is_linear_in_the_line_length(start: str, filling: str) -> None:
     # With quadratic time this would take minutes.
     line = LogLine(1, 0, start + filling * (300_000 // len(filling)) + "x")
     record = parse_line(line)
     assert record is None or isinstance(record, OperationRecord | AbortRecord | ResultRecord)
 
 
-def test_addresses_long_and_short_with_and_without_port() -> None:
+def test_long_and_short_addresses_are_parsed_with_or_without_a_port() -> None:
     addresses = ("1.0.0.0:0", "1.0.0.0", "1:0", "-1.0.0.0:0", "0.1.0.0:0", None)
     assert [parse_address(address) for address in addresses] == [1, 1, 1, 255, 256, UNNAMED]
 

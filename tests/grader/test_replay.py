@@ -77,7 +77,7 @@ def facts(events: list[AnyEvent]) -> Iterator[tuple[object, ...]]:
 
 @pytest.mark.parametrize("name", COURSE_SCENARIOS)
 @pytest.mark.slow
-def test_the_events_of_a_log_equal_those_of_the_run(name: str) -> None:
+def test_events_reconstructed_from_a_log_equal_the_simulated_events(name: str) -> None:
     events, logged, _ = run_and_reconstruct(course(name))
     assert sorted(facts(list(logged.events)), key=repr) == sorted(facts(events), key=repr)
     assert logged.peers == 10
@@ -142,7 +142,7 @@ def test_snapshots_do_not_depend_on_the_order_of_requests() -> None:
     assert forward == back[::-1]
 
 
-def test_snapshots_name_what_is_in_no_log() -> None:
+def test_snapshots_list_the_fields_that_logs_cannot_provide() -> None:
     _, logged, _ = run_and_reconstruct(course("read"))
     snapshot = Replay(logged).snapshot(100)
     assert snapshot.unknown == ("messages", "ages", "positions", "keys")

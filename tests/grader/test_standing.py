@@ -27,7 +27,7 @@ def advice(tmp_path: Path, text: str):
     return cause, line.strip()
 
 
-def test_each_step_from_the_skeleton_leads_to_the_next(tmp_path):
+def test_advice_leads_step_by_step_from_the_detector_skeleton(tmp_path):
     steps = [advice(tmp_path, text) for text in (DETECTOR, SENDS, HEARS)]
     assert [(cause.link, cause.kind, line) for cause, line in steps] == [
         ("sent", "start", "def tick(self):"),
@@ -37,12 +37,12 @@ def test_each_step_from_the_skeleton_leads_to_the_next(tmp_path):
     assert not any(re.search("logNode|nodeLoop|JOINRE", cause.text) for cause, _ in steps)
 
 
-def test_an_exception_is_named_with_its_line(tmp_path):
+def test_advice_names_the_line_of_an_exception(tmp_path):
     cause, line = advice(tmp_path, SENDS + "        self.members[sender] += 1\n")
     assert (cause.kind, line) == ("crash", "self.members[sender] += 1")
 
 
-def test_a_store_that_replaces_no_copies_is_told_so(tmp_path):
+def test_advice_for_a_store_without_stabilisation_names_members_changed(tmp_path):
     store = (NODES_DIR / "store.py").read_text("utf-8").partition("    # --- stabilisation")[0]
     assert "members_changed" in advice(tmp_path, store)[0].reasons[0]
 
@@ -52,13 +52,15 @@ def test_a_store_that_replaces_no_copies_is_told_so(tmp_path):
     ("self.store.setdefault(key, value)", "pass", "stored", "def members_changed"),
     ('self.send(sender, "answer"', 'self.send(self.id, "answer"', "answered", "self.send(self.id"),
 ])  # fmt: skip
-def test_an_operation_of_a_node_is_followed_too(tmp_path, old, new, link, line):
+def test_advice_names_the_step_and_line_at_which_a_store_operation_fails(
+    tmp_path, old, new, link, line
+):
     cause, text = advice(tmp_path, (NODES_DIR / "store.py").read_text("utf-8").replace(old, new))
     assert (cause.link, text[: len(line)]) == (link, line)
 
 
 @pytest.mark.parametrize("command", ["grade", "run"])
-def test_a_command_begins_with_it(tmp_path, monkeypatch, command):
+def test_grade_and_run_commands_begin_with_the_advice(tmp_path, monkeypatch, command):
     monkeypatch.chdir(tmp_path)
     Path("mine.py").write_text(DETECTOR, "utf-8")
     output = CliRunner().invoke(main, [command, "mine.py"]).stdout
@@ -71,13 +73,13 @@ def test_the_runs_for_the_advice_print_nothing(tmp_path, capsys):
     assert capsys.readouterr() == ("", "")
 
 
-def test_why_ends_with_the_same_advice(tmp_path):
+def test_why_command_gives_the_same_advice_as_the_current_grade(tmp_path):
     cause, _ = advice(tmp_path, SENDS)
     words = ["why", "singlefailure", "--node", str(tmp_path / "mine.py"), "--check", "single.join"]
     assert cause.finding in " ".join(CliRunner().invoke(main, words).stdout.split())
 
 
-def test_a_server_renews_it_at_each_save(tmp_path):
+def test_server_updates_the_current_grade_on_each_save(tmp_path):
     (file := tmp_path / "mine.py").write_text(DETECTOR, "utf-8")
     with application(Config(tmp_path / "instance", files=(file,))) as client:
         server, said = client.application.extensions["ringscope"], []
@@ -85,14 +87,14 @@ def test_a_server_renews_it_at_each_save(tmp_path):
         file.write_text(HEARS, "utf-8")
         server.files.refresh()
         answer = client.get("/api/nodes/mine/standing").json
-        assert sum(one["points"] for one in answer["scenarios"]) == 35
+        assert sum(scenario["points"] for scenario in answer["scenarios"]) == 35
         for _ in range(2):
             server.standings.tell(said.append)
         assert [answer["next"]["title"] in text for text in said] == [True]
         assert client.get("/api/nodes/raft/standing").status_code == 404
 
 
-def test_a_newer_save_abandons_the_grading_of_the_older_one(tmp_path, monkeypatch):
+def test_saving_a_file_again_cancels_the_grading_in_progress(tmp_path, monkeypatch):
     (file := tmp_path / "mine.py").write_text(DETECTOR, "utf-8")
     with application(Config(tmp_path / "instance", files=(file,))) as client:
         server, wishes = client.application.extensions["ringscope"], []
@@ -112,7 +114,7 @@ def test_a_newer_save_abandons_the_grading_of_the_older_one(tmp_path, monkeypatc
         assert client.get("/api/nodes/mine/standing").status_code == 200
 
 
-def test_a_grading_that_took_too_long_is_told_and_not_tried_again(tmp_path, monkeypatch):
+def test_grading_timeout_is_reported_and_not_retried(tmp_path, monkeypatch):
     (file := tmp_path / "mine.py").write_text(DETECTOR, "utf-8")
     with application(Config(tmp_path / "instance", files=(file,))) as client:
         server, tries, said = client.application.extensions["ringscope"], [], []

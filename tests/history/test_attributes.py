@@ -45,7 +45,7 @@ def history(lines: str = "") -> History:
     return builder.full()
 
 
-def test_the_info_says_what_a_node_has() -> None:
+def test_run_info_lists_the_operations_and_messages_of_a_node() -> None:
     node = run_info(inputs(), "r", 0, "paused").node
     assert node is not None
     assert (node.operations, node.messages) == (("read",), ["gossip"])
@@ -53,13 +53,17 @@ def test_the_info_says_what_a_node_has() -> None:
     assert run_info(RunInputs("store", "MAX_NNB: 3", 1), "r", 0, "paused").node is None
 
 
-def test_a_peer_has_no_attributes_while_it_is_down() -> None:
+def test_attributes_of_a_peer_are_cleared_while_the_peer_is_down() -> None:
     changes = history("AT 10 FAIL 1\nAT 15 RESTART 1").attributes
-    roles = [(one.tick, one.value) for one in changes if (one.peer, one.name) == (1, "role")]
+    roles = [
+        (change.tick, change.value)
+        for change in changes
+        if (change.peer, change.name) == (1, "role")
+    ]
     assert roles == [(0, "follower"), (5, "leader"), (10, None), (15, "follower")]
 
 
-def test_marks_tell_of_roles_and_errors_and_not_of_replicas() -> None:
+def test_marks_of_a_node_report_roles_and_errors_without_mentioning_replicas() -> None:
     found = history("AT 10 READ tea\nAT 12 FAIL 1\nAT 14 RESTART 1 KEEP")
     marks = {mark.lane: mark for mark in found.marks}
     assert marks["role"].text == "Peer 1 becomes leader in term 1."
@@ -68,13 +72,15 @@ def test_marks_tell_of_roles_and_errors_and_not_of_replicas() -> None:
     assert marks["peer"].text == "Peer 1 starts again, with its disk."
 
 
-def test_a_busy_attribute_is_cut_off_alone(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_change_limit_stops_recording_only_the_attribute_that_exceeds_the_limit(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(attributes, "MAX_CHANGES", 6)
     found = history()
     assert found.cut_off == {"beats": 3}
-    assert {one.name for one in found.attributes if one.tick >= 3} == {"role", "term"}
+    assert {change.name for change in found.attributes if change.tick >= 3} == {"role", "term"}
 
 
 def test_only_the_first_attributes_are_recorded(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(attributes, "MAX_ATTRIBUTES", 2)
-    assert {one.name for one in history().attributes} == {"role", "term"}
+    assert {change.name for change in history().attributes} == {"role", "term"}

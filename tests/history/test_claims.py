@@ -47,7 +47,9 @@ def judged(tmp_path, more, name="invariant"):
         ("    @staticmethod\n    def eventually(nodes): return True", "can never be false"),
     ],
 )
-def test_a_claim_that_is_nearly_right_is_not_checked_and_says_why(tmp_path, more, cure):
+def test_misdeclared_invariant_or_liveness_condition_is_unchecked_and_suggests_a_fix(
+    tmp_path, more, cure
+):
     found = judged(tmp_path, more, "eventually" if "event" in more else "invariant")
     assert found.is_unchecked
     assert cure in found.text
@@ -77,31 +79,31 @@ def test_an_invariant_may_assert_or_return(tmp_path, body):
         ("if all(one.count > 500 for one in nodes): return True", "violated"),
     ],
 )
-def test_an_eventuality_may_assert_or_return(tmp_path, body, standing):
+def test_liveness_condition_may_assert_or_return(tmp_path, body, standing):
     more = f"    @staticmethod\n    def eventually(nodes):\n        {body}"
     assert judged(tmp_path, more, "eventually").standing == standing
 
 
 @pytest.mark.parametrize(("name", "standing"), [("invariant", "violated"), ("eventually", "holds")])
-def test_only_an_eventuality_may_return_a_node(tmp_path, name, standing):
+def test_liveness_condition_may_return_a_node_but_an_invariant_may_not(tmp_path, name, standing):
     body = "return next((one for one in nodes if one.count > 5), None)"
     found = judged(tmp_path, f"    @staticmethod\n    def {name}(nodes): {body}", name)
     assert found.standing == standing
     assert found.kept or "the node of peer 1; return True or False" in found.text
 
 
-def test_a_variable_that_the_node_uses_is_no_claim(tmp_path):
+def test_variable_used_by_the_node_is_not_taken_for_an_invariant(tmp_path):
     assert judged(tmp_path, "        self.invariant_checks += 1\n    invariant_checks = 0") is None
 
 
-def test_a_helper_that_the_node_calls_is_no_claim(tmp_path):
+def test_helper_called_by_the_node_is_not_taken_for_an_invariant(tmp_path):
     more = "        self.check_invariants()\n    def check_invariants(self): assert self.id"
     assert judged(tmp_path, more) is None
 
 
 @pytest.mark.parametrize("name", ["invariant", "eventually"])
 @pytest.mark.parametrize("result", ["two leaders", [1], 2, np.True_])
-def test_a_result_that_is_no_truth_value_is_refused(name, result):
+def test_non_boolean_result_of_an_invariant_or_liveness_condition_is_a_violation(name, result):
     def tick(self):
         self.count = self.now
 
@@ -190,13 +192,13 @@ def test_a_condition_that_can_be_false_is_checked(tmp_path, body):
 
 @pytest.mark.filterwarnings("ignore::SyntaxWarning")
 @pytest.mark.parametrize("name", ["invariant", "eventually"])
-def test_a_real_assertion_beside_a_vacuous_one_still_counts(tmp_path, name):
+def test_real_assertion_beside_a_vacuous_assertion_can_still_be_violated(tmp_path, name):
     body = "assert (one.count < 0, 'text'); assert one.count < {}"
     assert judged_claim(tmp_path, body.format(999), name).is_unchecked
     assert judged_claim(tmp_path, body.format(5), name).standing == "violated"
 
 
-def test_a_judge_with_a_vacuous_assertion_is_not_checked_and_its_mistakes_count():
+def test_workload_with_a_vacuous_assertion_is_unchecked_but_still_finds_violations():
     class Small(rs.Workload):
         def take(self): ...
 
@@ -216,7 +218,7 @@ def test_a_judge_with_a_vacuous_assertion_is_not_checked_and_its_mistakes_count(
 
 
 @pytest.mark.slow
-def test_a_search_does_not_pass_a_node_whose_claim_cannot_be_checked(tmp_path):
+def test_hunt_does_not_pass_a_node_whose_invariant_cannot_be_checked(tmp_path):
     claim = "    @staticmethod\n    def invariant(nodes): {}\n"
     (path := tmp_path / "peer.py").write_text(NODE + claim.format("assert len(nodes) < 99 or 'no'"))
     with pytest.raises(ValueError, match="nothing was found, but peer has not passed"):

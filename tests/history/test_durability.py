@@ -27,14 +27,14 @@ def durability(*arguments, **options):
 
 @pytest.mark.parametrize("rules", ALL_RULES)
 def test_a_write_is_lost_with_the_last_disk(rules):
-    kept, wiped = (durability(one, ticks=60, head=rules) for one in (KEPT, WIPED))
+    kept, wiped = (durability(timeline, ticks=60, head=rules) for timeline in (KEPT, WIPED))
     assert (kept.standing, kept.violated_at) == ("holds", None)
     assert (wiped.standing, wiped.violated_at, wiped.key) == ("violated", 55, "k")
     assert "acknowledged at tick 34 is lost: no peer has had it since tick 55" in wiped.text
 
 
-def test_it_is_open_while_only_crashed_peers_have_a_write_and_its_cure_helps():
-    text = "MAX_NNB: 3\nTICKS: 90\n" + "".join(f"AT {one}\n" for one in OUTAGE.split("; "))
+def test_durability_is_open_while_only_crashed_peers_have_a_write_and_suggests_a_fix():
+    text = "MAX_NNB: 3\nTICKS: 90\n" + "".join(f"AT {line}\n" for line in OUTAGE.split("; "))
     scenario = parse_scenario(f"{text}AT 55 RESTART 1\n", "outage")
     monitor, observers = new_monitor(scenario, only="durability")
     run(scenario, observers=observers)
@@ -73,7 +73,7 @@ def test_a_delete_is_lost_when_the_old_value_is_back(keep, expected):
     assert status("durability", timeline, head="STORE: CASE-4\n") == expected
 
 
-def test_the_same_value_written_anew_does_not_undo_a_loss():
+def test_writing_the_same_value_again_does_not_undo_a_loss():
     assert status("durability", f"{WIPED}; 120 CREATE k v") == "violated"
 
 
@@ -82,7 +82,7 @@ def test_the_same_value_written_anew_does_not_undo_a_loss():
 
 @pytest.mark.parametrize("rules", ALL_RULES)
 @pytest.mark.parametrize(("fast", "expected"), [(123, "violated"), (136, "holds"), (150, "holds")])
-def test_a_greater_version_may_not_replace_a_write_that_began_after_it(rules, fast, expected):
+def test_write_may_not_be_replaced_by_an_earlier_write_with_a_higher_version(rules, fast, expected):
     split = "30 CREATE k v; 40 SKEW 1 BY 50; 50 PARTITION 1,2 | 3,4 UNTIL 160"
     timeline = f"{split}; {fast} UPDATE k fast VIA 1; 140 UPDATE k right VIA 3"
     assert status("durability", timeline, peers=4, ticks=220, head=rules) == expected
@@ -106,9 +106,7 @@ def test_a_write_without_an_answer_may_take_effect_at_any_time(lost, expected):
         ("CUT FROM 1 TO OTHERS UNTIL 70", "violated", "violated"),
     ],
 )
-def test_a_write_that_is_only_in_messages_is_not_lost_while_they_may_arrive(
-    fault, meanwhile, in_the_end
-):
+def test_write_held_only_in_messages_in_flight_is_not_yet_lost(fault, meanwhile, in_the_end):
     timeline = f"30 CREATE k v VIA 1; 32 {fault}; 34 FAIL 1; 35 RESTART 1"
     head = "STORE: CASE-6\nT_FAIL: 100\nT_CLEANUP: 200\n"  # it confirms a write when it sends it
     assert status("durability", timeline, ticks=70, head=head) == meanwhile
@@ -170,13 +168,13 @@ class Follower(Volatile):
         (Saving, "35 FAIL 2; 35 FAIL 3; 40 RESTART 1; 40 RESTART 2; 40 RESTART 3", "violated"),
     ],
 )
-def test_a_node_has_time_to_bring_a_write_back_from_its_disk_or_log(node, then, expected):
+def test_node_has_time_to_recover_a_write_from_its_disk_or_log(node, then, expected):
     last = durability(f"30 CREATE k v VIA 1; 35 FAIL 1; {then}", node)
     assert (last.status, last.violated_at is None) == (expected, expected != "violated")
 
 
 @pytest.mark.parametrize(("within", "violated_at"), [(None, 91), (100, None)])
-def test_a_node_that_takes_longer_than_it_has_declared_ends_right(within, violated_at):
+def test_late_recovery_violates_durability_only_until_the_write_is_back(within, violated_at):
     node = type("Late", (Follower,), {"lag": 80, "recovers_within": within})
     last = durability("30 CREATE k v VIA 1; 35 FAIL 1; 40 RESTART 1", node)
     assert (last.standing, last.violated_at) == ("holds", violated_at)

@@ -27,7 +27,7 @@ ASKED = {
     "broadcast": "20 BROADCAST 2; 40 BROADCAST 5; 150 READ",
     "unique-ids": "20 GENERATE; 40 GENERATE",
 }
-ALL = sorted({one.name for one in PROPERTIES + NODE_LIVENESS})
+ALL = sorted({prop.name for prop in PROPERTIES + NODE_LIVENESS})
 
 
 def node_that(answers, workload, **members):
@@ -46,7 +46,7 @@ def true(nodes):
     return len(nodes) > 0
 
 
-def test_each_shipped_workload_is_tried():
+def test_evidence_tests_cover_every_shipped_workload():
     assert {*ASKED} == {*WORKLOADS}
 
 
@@ -84,19 +84,19 @@ NONSENSE = ["refusal", None, "nonsense", 0, 3, [], [9], {"a": 1}, True]
 def test_no_property_holds_for_a_node_that_does_nothing_or_answers_nonsense(workload, answer):
     node = idle(workload) if answer == "silence" else talking_nonsense(answer, workload)
     found = verdicts(ASKED[workload], node, ticks=170)
-    every = {one.name for one in PROPERTIES + NODE_PROPERTIES + NODE_LIVENESS}
+    every = {prop.name for prop in PROPERTIES + NODE_PROPERTIES + NODE_LIVENESS}
     assert {*found} == every - {"detection"}  # which only a program can state
-    assert [name for name, one in found.items() if one.standing == "holds"] == []
+    assert [name for name, verdict in found.items() if verdict.standing == "holds"] == []
     assert (found["consistency"].standing == "violated") == (answer != "silence")
     assert found["code"].kept  # and nonsense is blamed only where it is wrong
     assert found["progress"].kept or answer == "silence"
 
 
-def test_an_empty_read_that_is_not_due_is_no_evidence_either():
+def test_empty_read_before_the_convergence_deadline_leaves_consistency_unchecked():
     found = verdicts("20 BROADCAST 1 VIA 1; 30 READ VIA 2", Forgetful)
-    assert all(one.is_unchecked for one in found.values())
+    assert all(verdict.is_unchecked for verdict in found.values())
     found = verdicts("20 BROADCAST 1 VIA 1; 20 READ VIA 2; 30 READ VIA 2", Flood)
-    assert [name for name, one in found.items() if one.is_unchecked] == ["consistency"]
+    assert [name for name, verdict in found.items() if verdict.is_unchecked] == ["consistency"]
 
 
 @pytest.mark.parametrize("workload", ["store", "lin-kv"])
@@ -114,7 +114,7 @@ def test_a_store_that_gives_up_consistency_still_makes_progress(workload, reads)
     verb = "create" if workload == "store" else "write"
     node = type("Local", (rs.Node,), {"workload": workload, verb: write, "read": read})
     found = verdicts(f"20 {verb.upper()} k 1 VIA 1; {reads}", node, ticks=50)
-    assert {name: one.standing for name, one in found.items()} == {
+    assert {name: verdict.standing for name, verdict in found.items()} == {
         "code": "holds", "consistency": "violated", "progress": "holds",
     }  # fmt: skip
 
@@ -122,12 +122,14 @@ def test_a_store_that_gives_up_consistency_still_makes_progress(workload, reads)
 @pytest.mark.parametrize(
     ("peers", "reader", "expected"), [(3, 1, "not checked"), (3, 2, "holds"), (1, 1, "holds")]
 )
-def test_a_read_is_evidence_only_of_what_another_peer_knew(peers, reader, expected):
+def test_read_checks_consistency_only_through_another_peer_unless_there_is_none(
+    peers, reader, expected
+):
     timeline = f"20 BROADCAST 1 VIA 1; 90 READ VIA {reader}"
     assert status("consistency", timeline, Flood, peers=peers, ticks=95) == expected
 
 
-def test_a_judge_that_never_objects_checks_nothing():
+def test_workload_judge_that_can_never_fail_leaves_consistency_unchecked():
     class Idle(rs.Workload):
         def take(self): ...
 
@@ -143,52 +145,54 @@ def test_a_judge_that_never_objects_checks_nothing():
         assert status("consistency", "20 TAKE", type("Peer", (rs.Node,), members)) == expected
 
 
-def test_a_store_without_clients_is_checked_only_for_its_members():
+def test_run_without_clients_checks_only_the_membership_properties():
     found = verdicts("", ticks=40)
-    assert {name for name, one in found.items() if one.is_unchecked} == {
+    assert {name for name, verdict in found.items() if verdict.is_unchecked} == {
         "replicas", "durability", "consistency", "progress",
     }  # fmt: skip
-    assert {one.checked for one in found.values()} == {0, 3}
+    assert {verdict.checked for verdict in found.values()} == {0, 3}
 
 
-def test_each_verdict_that_holds_has_its_count_in_its_words():
+def test_text_of_a_holding_verdict_includes_the_number_of_checks():
     lines = (
         "20 CREATE a v; 20 CREATE b v; 30 UPDATE a w; 40 READ a; 40 READ b; 40 READ b; 45 READ c"
     )
     found = verdicts(lines, peers=5, ticks=60)
-    assert {name: one.checked for name, one in found.items()} == {
+    assert {name: verdict.checked for name, verdict in found.items()} == {
         "replicas": 2, "durability": 3, "consistency": 4, "progress": 7,
         "completeness": 5, "accuracy": 5, "agreement": 5,
     }  # fmt: skip
-    assert all(f" {one.checked} " in one.text for one in found.values())
+    assert all(f" {verdict.checked} " in verdict.text for verdict in found.values())
     of_node = verdicts("20 BROADCAST 1 VIA 1; 90 READ VIA 2; 95 READ VIA 3", Flood)
-    assert {name: one.checked for name, one in of_node.items()} == {
+    assert {name: verdict.checked for name, verdict in of_node.items()} == {
         "code": 200, "consistency": 2, "progress": 3,
     }  # fmt: skip
-    assert all(f" {one.checked} " in one.text for one in of_node.values())
+    assert all(f" {verdict.checked} " in verdict.text for verdict in of_node.values())
 
 
-def test_a_verdict_that_is_violated_or_recovering_has_its_count_too():
+def test_violated_and_open_verdicts_have_a_number_of_checks():
     writes = "20 CREATE a v; 20 CREATE b v; 30 READ a"
     lost = f"{writes}; 35 FAIL 1; 35 FAIL 2; 35 FAIL 3; 36 RESTART 1; 36 RESTART 2; 36 RESTART 3"
     found = verdicts(f"{lost}; 70 READ a; 80 READ b", ticks=90)
-    wrong = {name: one.checked for name, one in found.items() if not one.kept}
+    wrong = {name: verdict.checked for name, verdict in found.items() if not verdict.kept}
     assert wrong == {"durability": 2, "consistency": 2}
     assert found["durability"].text_with_count.endswith(" 2 writes were checked.")
     found = verdicts(f"{writes}; 35 FAIL 1; 35 FAIL 2; 40 READ a", peers=6, ticks=45)
-    recovering = {name: one.checked for name, one in found.items() if one.standing == "open"}
+    recovering = {
+        name: verdict.checked for name, verdict in found.items() if verdict.standing == "open"
+    }
     assert (recovering["replicas"], recovering["completeness"]) == (2, 4)
 
 
 @pytest.mark.parametrize("workload", ASKED)
-def test_each_verdict_that_is_not_unchecked_has_a_count(workload):
+def test_every_checked_verdict_has_a_positive_number_of_checks(workload):
     found = verdicts(ASKED[workload], talking_nonsense(3, workload), ticks=170)
-    assert all(one.checked > 0 or one.is_unchecked for one in found.values())
+    assert all(verdict.checked > 0 or verdict.is_unchecked for verdict in found.values())
 
 
-def test_the_page_counts_along_and_ends_with_the_same_verdicts():
+def test_history_counts_checks_as_they_happen_and_agrees_with_judge_run():
     run = rs.run("MAX_NNB: 3\nTICKS: 60\nAT 20 CREATE k v\nAT 30 READ k\nAT 40 READ k\n")
-    counts = [one.checked for one in run.history.properties if one.name == "consistency"]
+    counts = [change.checked for change in run.history.properties if change.name == "consistency"]
     assert counts == [0, 1, 2]
     assert summarize_properties(run.history.properties) == rs.judge_run(run.scenario)
 
@@ -202,7 +206,7 @@ def test_the_page_counts_along_and_ends_with_the_same_verdicts():
         ("unique-ids", "20 GENERATE"),
     ],
 )
-def test_confirmations_alone_check_nothing(workload, timeline):
+def test_acknowledgements_alone_leave_consistency_unchecked(workload, timeline):
     node = node_that(lambda self, client: self.reply(client, 1), workload)
     assert status("consistency", timeline, node) == "not checked"
 
@@ -215,17 +219,19 @@ def test_confirmations_alone_check_nothing(workload, timeline):
         ("30 FAIL 1; 30 FAIL 2; 30 FAIL 3; 35 RESTART 2 KEEP", "not checked"),
     ],
 )
-def test_a_deleted_key_was_checked_but_a_lost_or_homeless_one_is_not(end, expected):
+def test_replicas_property_counts_a_deleted_key_but_not_a_key_whose_holders_crashed(end, expected):
     assert status("replicas", f"20 CREATE k v; {end}", ticks=60) == expected
 
 
-def test_a_refused_read_that_is_not_due_is_no_evidence():
+def test_refused_read_before_the_convergence_deadline_leaves_all_unchecked():
     node = node_that(lambda self, client: self.reply(client), "g-counter")
-    assert all(one.is_unchecked for one in verdicts("20 ADD 1; 30 READ", node, ticks=40).values())
+    assert all(
+        verdict.is_unchecked for verdict in verdicts("20 ADD 1; 30 READ", node, ticks=40).values()
+    )
 
 
 @pytest.mark.parametrize(("ticks", "expected"), [(20, "not checked"), (21, "holds")])
-def test_lists_that_were_only_set_at_the_start_show_nothing(ticks, expected):
+def test_member_lists_set_only_at_start_are_unchecked_until_a_message_arrives(ticks, expected):
     class Late(rs.Node):
         def start(self):
             self.members = set(self.peers)
@@ -237,7 +243,9 @@ def test_lists_that_were_only_set_at_the_start_show_nothing(ticks, expected):
         def on_ping(self, sender):
             pass
 
-    assert [one.status for one in verdicts("", Late, ticks=ticks).values()] == [expected] * 4
+    assert [verdict.status for verdict in verdicts("", Late, ticks=ticks).values()] == [
+        expected
+    ] * 4
 
 
 @pytest.mark.parametrize(
@@ -265,10 +273,10 @@ def test_durability_does_not_overlook_a_write_that_was_never_stored(then, expect
 
 
 @pytest.mark.parametrize(("at_replicas", "expected"), [(False, "not checked"), (True, "holds")])
-def test_convergence_counts_only_copies_that_it_has_compared(at_replicas, expected):
+def test_convergence_is_checked_only_on_copies_at_the_replicas(at_replicas, expected):
     class Placing(rs.Node):
         def create(self, client, key, value):
-            to = [one for one in self.peers if (one in self.replicas(key)) == at_replicas]
+            to = [peer for peer in self.peers if (peer in self.replicas(key)) == at_replicas]
             self.send(to, "put", key=key)
 
         def on_put(self, sender, key):
@@ -277,15 +285,15 @@ def test_convergence_counts_only_copies_that_it_has_compared(at_replicas, expect
     assert status("convergence", "30 CREATE k v", Placing, peers=6, ticks=40) == expected
 
 
-def test_one_peer_shows_nothing_about_member_lists():
+def test_run_with_a_single_peer_leaves_all_properties_unchecked():
     found = verdicts("", peers=1, ticks=30)
-    assert all(one.is_unchecked for one in found.values())
+    assert all(verdict.is_unchecked for verdict in found.values())
 
 
 # --- outputs --------------------------------------------------------------------------------------
 
 
-def test_the_shell_and_the_notebook_say_what_was_not_checked(tmp_path):
+def test_shell_and_notebook_report_unchecked_properties(tmp_path):
     conf = tmp_path / "quiet.conf"
     conf.write_text("MAX_NNB: 3\nTICKS: 30\nAT 20 DROP MESSAGE read\n")
 
@@ -316,7 +324,7 @@ def test_the_shell_and_the_notebook_say_what_was_not_checked(tmp_path):
         ("MAX_NNB: 3\nAT 20 CREATE k v\nAT 30 READ k", 0),
     ],
 )
-def test_a_run_that_has_checked_too_little_is_no_success(tmp_path, lines, code, seeds):
+def test_run_that_checks_too_little_exits_with_failure(tmp_path, lines, code, seeds):
     (conf := tmp_path / "mine.conf").write_text(f"TICKS: 40\n{lines}\n")
     options = ["--properties", "--out", str(tmp_path), *seeds]
     run = CliRunner().invoke(main, ["run", str(conf), *options])
@@ -324,7 +332,7 @@ def test_a_run_that_has_checked_too_little_is_no_success(tmp_path, lines, code, 
     assert CliRunner().invoke(main, ["grade", str(conf)]).exit_code == code
 
 
-def test_a_story_ends_with_what_was_not_checked():
+def test_story_ends_by_naming_unchecked_properties():
     def end(read):
         text = f"MAX_NNB: 3\nTICKS: 90\nAT 20 BROADCAST 1 VIA 1\nAT {read} READ VIA 2\n"
         story = [*build_story(RunInputs.of(rs.load(text, node=Flood)).rerun())][-1]
@@ -335,7 +343,7 @@ def test_a_story_ends_with_what_was_not_checked():
 
 
 @pytest.mark.slow
-def test_a_search_names_what_none_of_its_schedules_has_checked():
+def test_search_reports_properties_that_no_schedule_checked():
     class Unread(rs.Node):
         workload = "broadcast"
 

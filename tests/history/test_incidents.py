@@ -25,7 +25,11 @@ def track(*events: AnyEvent) -> IncidentTracker:
 
 
 def ranges(tracker: IncidentTracker, peer: int) -> list[tuple[str, int, int | None]]:
-    return [(one.kind, one.began, one.ended) for one in tracker.all if one.peer == peer]
+    return [
+        (incident.kind, incident.began, incident.ended)
+        for incident in tracker.all
+        if incident.peer == peer
+    ]
 
 
 def test_a_crash_lasts_until_the_peer_returns() -> None:
@@ -37,19 +41,19 @@ def test_a_crash_lasts_until_the_peer_returns() -> None:
     assert [tick for tick, absence in absences.items() if absence] == [20, 29, 40, 99]
 
 
-def test_a_peer_that_leaves_still_takes_its_turn_in_the_tick_in_which_it_has_left() -> None:
+def test_leaving_peer_is_absent_only_from_the_tick_after_its_departure() -> None:
     tracker = track(PeerLeaving(20, 2), PeerLeft(24, 2))
     assert ranges(tracker, 2) == [("started", 2, 3), ("leaving", 20, 25), ("left", 24, None)]
     assert tracker.absence(2, 24) is None
     assert tracker.absence(2, 25) is tracker.all[-1]
 
 
-def test_a_peer_can_crash_while_it_leaves() -> None:
+def test_crash_ends_the_leaving_incident_of_a_peer() -> None:
     tracker = track(PeerLeaving(20, 2), PeerFailed(22, 2, False))
     assert ranges(tracker, 2)[1:] == [("leaving", 20, 22), ("crashed", 22, None)]
 
 
-def test_a_peer_beyond_those_of_the_scenario_joins() -> None:
+def test_start_of_an_additional_peer_is_recorded_as_a_join() -> None:
     assert ranges(track(PeerStarted(20, 4, False)), 4) == [("joined", 20, 21)]
 
 
@@ -59,14 +63,14 @@ def test_a_fault_is_active_from_its_first_tick_until_before_its_end() -> None:
         FaultBegan(20, split, (1, 2, 3)), FaultBegan(25, loss, (1, 2, 3)), FaultEnded(30, split)
     )
     active = {tick: tracker.faults_during(tick, tick) for tick in (19, 20, 25, 29, 30)}
-    assert [[one.action for one in some] for some in active.values()] == [
+    assert [[incident.action for incident in some] for some in active.values()] == [
         [], [split], [split, loss], [split, loss], [loss],
     ]  # fmt: skip
-    assert [one.action for one in tracker.faults_during(10, 40)] == [split, loss]
+    assert [incident.action for incident in tracker.faults_during(10, 40)] == [split, loss]
     assert tracker.faults[0].live == (1, 2, 3)
 
 
-def test_a_change_is_caused_by_the_action_that_follows_it_in_the_same_tick() -> None:
+def test_peer_change_is_attributed_to_the_next_action_in_the_same_tick() -> None:
     crash, leave = parse_line("AT 20 FAIL 2"), parse_line("AT 20 LEAVE 3")
     tracker = track(
         PeerFailed(20, 2, False),
@@ -83,7 +87,7 @@ def test_a_change_is_caused_by_the_action_that_follows_it_in_the_same_tick() -> 
     assert returned.action is None
 
 
-def test_a_fault_that_crashes_peers_again_and_again_also_restarts_them() -> None:
+def test_crashes_and_restarts_during_churn_are_attributed_to_the_churn() -> None:
     churn, loss = parse_line("AT 20 CHURN EVERY 9"), parse_line("AT 25 DROP 0.5")
     tracker = track(
         FaultBegan(20, churn, (1, 2, 3)),
@@ -93,4 +97,8 @@ def test_a_fault_that_crashes_peers_again_and_again_also_restarts_them() -> None
         FaultEnded(40, churn),
         PeerFailed(41, 2, False),
     )
-    assert [one.action for one in tracker.all if one.began > 20] == [churn, churn, None]
+    assert [incident.action for incident in tracker.all if incident.began > 20] == [
+        churn,
+        churn,
+        None,
+    ]

@@ -83,12 +83,14 @@ def test_a_key_with_a_contradiction_comes_first(operations: Operations) -> None:
 
 def test_the_requested_key_comes_first(operations: Operations) -> None:
     histories = operations.histories("a", 50, most=1)
-    assert [one.key for one in histories.keys] == ["a"]
+    assert [history.key for history in histories.keys] == ["a"]
     assert histories.more_keys == 1
     assert operations.histories("unknown", 50).keys[0].key == "b"
 
 
-def test_there_is_no_contradiction_before_the_result_that_causes_it(operations: Operations) -> None:
+def test_contradiction_does_not_appear_before_the_contradicting_result(
+    operations: Operations,
+) -> None:
     a, b = operations.histories(None, 32).keys
     assert (a.key, b.key) == ("a", "b")  # more operations come first
     assert (b.operations, b.standing, b.order) == (3, "holds", (4, 5))
@@ -114,7 +116,7 @@ def test_a_running_operation_may_explain_a_result() -> None:
     assert (after.standing, after.since) == ("violated", 30)
 
 
-def test_a_contradiction_equals_that_of_the_property() -> None:
+def test_key_history_reports_the_same_contradiction_as_the_consistency_property() -> None:
     scenario = load_scenario("testcases/partition.conf")
     history, keys = HistoryBuilder(scenario.placement), KeyHistoryBuilder()
     run(scenario, observers=[history, keys], trace=False)
@@ -149,7 +151,7 @@ def test_a_fault_is_a_disturbance_from_its_begin_to_its_end() -> None:
     assert disturb(*events, tick=20).disturbances == []
 
 
-def test_a_fault_of_one_peer_has_its_number() -> None:
+def test_disturbance_of_a_single_peer_names_the_peer() -> None:
     [found] = disturb(FaultBegan(20, parse_line("AT 20 PAUSE 3"), (1, 2, 3))).disturbances
     assert (found.does, found.peer, found.until) == ("stops", 3, None)
 
@@ -163,7 +165,7 @@ def test_crashes_leaves_and_joins_are_disturbances_but_not_the_first_starts() ->
         PeerLeft(44, 3),
         PeerStarted(50, 4, False),
     ).disturbances
-    assert [(one.says, one.since, one.until) for one in found] == [
+    assert [(outage.says, outage.since, outage.until) for outage in found] == [
         ("peer 2 is down", 20, 30),
         ("peer 2 comes back", 30, 31),
         ("peer 3 leaves", 40, 45),

@@ -33,7 +33,7 @@ from history.verdicts import Chatty, Flood, Forgetful, chatty, status, verdicts
         ),
     ],
 )
-def test_when_a_read_is_due(inside, outside):
+def test_stale_read_violates_consistency_only_after_the_convergence_deadline(inside, outside):
     assert status("consistency", inside, chatty(Forgetful)) == "not checked"
     assert status("consistency", outside, chatty(Forgetful)) == "violated"
 
@@ -49,7 +49,7 @@ def test_when_a_read_is_due(inside, outside):
         ("minority", "8 FAIL 2; 8 FAIL 3; 8 FAIL 4", "not checked"),
     ],
 )
-def test_a_read_is_due_only_while_the_node_tolerates_the_peers_that_are_down(
+def test_stale_read_is_a_violation_only_if_the_crashes_are_within_tolerance(
     tolerates, down, expected
 ):
     node = type("Peer", (Forgetful,), {"tolerates": tolerates})
@@ -57,7 +57,7 @@ def test_a_read_is_due_only_while_the_node_tolerates_the_peers_that_are_down(
     assert status("consistency", timeline, node, peers=5) == expected
 
 
-def test_a_refusal_is_forgiven_only_before_a_calm_time_has_passed():
+def test_refused_read_is_a_violation_only_after_a_fault_free_recovery_period():
     class Refuses(Chatty, Flood):
         def read(self, client):
             self.refuse(client)
@@ -98,12 +98,12 @@ def test_an_addition_without_an_answer_counts_whole_or_not_at_all(number):
         (-inf, "violated"),
     ],
 )
-def test_a_read_that_is_not_due_still_is_a_sum_of_additions(number, expected):
+def test_counter_read_before_the_deadline_must_still_be_a_sum_of_additions(number, expected):
     timeline = "10 ADD 20 VIA 1; 20 ADD 6; 30 READ"
     assert status("consistency", timeline, counter_that_reads(number)) == expected
 
 
-def test_an_addition_that_vanishes_in_an_old_slot_is_missed():
+def test_addition_masked_by_a_count_from_before_a_restart_violates_consistency():
     class OldSlot(rs.Node):
         workload = "g-counter"
 
@@ -130,7 +130,7 @@ def test_an_addition_that_vanishes_in_an_old_slot_is_missed():
     assert status("consistency", timeline.format(35), OldSlot) == "holds"
 
 
-def test_a_number_whose_writes_do_not_add_up_needs_only_lie_between_the_bounds():
+def test_read_of_a_non_additive_number_only_has_to_lie_between_the_bounds():
     class Highest(rs.workloads.Convergent):
         value = 0
 
@@ -146,7 +146,7 @@ def test_a_number_whose_writes_do_not_add_up_needs_only_lie_between_the_bounds()
 
 
 @pytest.mark.parametrize(("times", "expected"), [(2, "holds"), (3, "violated")])
-def test_a_message_may_show_as_often_as_it_was_sent(times, expected):
+def test_read_may_list_a_message_at_most_as_often_as_it_was_broadcast(times, expected):
     class Repeats(Flood):
         def read(self, client):
             self.reply(client, [7] * times)
@@ -158,7 +158,7 @@ def test_a_message_may_show_as_often_as_it_was_sent(times, expected):
 
 
 @pytest.mark.parametrize(("delta", "kind"), [(0, ""), (-2, "workload-error")])
-def test_a_model_that_shrinks_is_blamed_instead_of_its_node(delta, kind):
+def test_convergent_model_that_shrinks_is_a_workload_error(delta, kind):
     class UpDown(rs.workloads.Convergent):
         value = 0
 
@@ -208,7 +208,7 @@ class Silent(Chatty):
         ),
     ],
 )
-def test_when_a_timeout_of_a_node_violates_progress(inside, outside):
+def test_node_timeout_violates_progress_only_after_a_fault_free_recovery_period(inside, outside):
     assert status("progress", inside, Silent) == "not yet decided"
     assert status("progress", outside, Silent) == "violated"
 
@@ -237,7 +237,7 @@ class WithoutCas(rs.Node):
         ("", 3, type("MayBlock", (rs.workloads.LinKv,), {}), "not yet decided"),
     ],
 )
-def test_a_kind_of_operation_that_is_never_answered_is_no_progress(early, late, workload, expected):
+def test_operation_kind_that_is_never_answered_violates_progress(early, late, workload, expected):
     tries = "; ".join(f"{60 + 30 * n} CAS k 1 2; {75 + 30 * n} READ k" for n in range(late))
     node = type("Peer", (WithoutCas,), {"workload": workload})
     timeline = f"20 WRITE k 1; {early}; {tries}; 180 READ k"
@@ -245,7 +245,7 @@ def test_a_kind_of_operation_that_is_never_answered_is_no_progress(early, late, 
 
 
 @pytest.mark.parametrize(("true_at", "violated_at"), [(70, None), (71, 70)])
-def test_an_eventuality_has_its_time_after_the_last_operation(true_at, violated_at):
+def test_liveness_deadline_counts_from_the_last_operation(true_at, violated_at):
     class Late(Flood):
         def tick(self):
             self.is_done = self.now >= true_at
@@ -258,7 +258,7 @@ def test_an_eventuality_has_its_time_after_the_last_operation(true_at, violated_
 
 
 @pytest.mark.parametrize(("ticks", "expected"), [(70, "not yet decided"), (71, "violated")])
-def test_copies_have_their_time_to_converge(ticks, expected):
+def test_differing_copies_violate_convergence_only_after_the_deadline(ticks, expected):
     class Apart(rs.Node):
         def create(self, client, key, value):
             self.store[key] = value
@@ -269,7 +269,7 @@ def test_copies_have_their_time_to_converge(ticks, expected):
 
 
 @pytest.mark.parametrize(("lease", "expected"), [(20, "holds"), (21, "violated")])
-def test_a_paused_peer_is_left_out_of_an_invariant_only_once_it_has_missed_a_timer(lease, expected):
+def test_invariant_skips_a_paused_peer_only_after_a_missed_timer(lease, expected):
     class Lease(rs.Node):
         def start(self):
             self.leads = self.id == 1
@@ -303,7 +303,7 @@ def test_a_peer_may_be_removed_for_t_cleanup_ticks_after_its_restart(removed_at,
 
 
 @pytest.mark.slow
-def test_member_lists_have_until_their_deadline():
+def test_stale_member_lists_violate_completeness_only_after_the_deadline():
     class Stale(Chatty):
         def start(self):
             self.members = set(self.peers)
@@ -324,8 +324,8 @@ def deaf_store(monkeypatch):
     on_reply = Coordinator.on_reply
 
     def unless_deaf(self, source, reply, now):
-        one = self.pending.get(reply.transaction)
-        is_deaf = one and one.request.key == "deaf" and one.request.value != "served"
+        pending = self.pending.get(reply.transaction)
+        is_deaf = pending and pending.request.key == "deaf" and pending.request.value != "served"
         return None if is_deaf else on_reply(self, source, reply, now)
 
     monkeypatch.setattr(Coordinator, "on_reply", unless_deaf)
@@ -343,7 +343,9 @@ def deaf_store(monkeypatch):
     ],
 )
 @pytest.mark.usefixtures("deaf_store")
-def test_when_a_timeout_of_the_store_has_a_reason(inside, outside):
+def test_store_timeout_violates_progress_unless_a_fault_or_conflict_explains_the_delay(
+    inside, outside
+):
     def progress(lines):
         return status("progress", f"15 CREATE k v; {lines}; 100 READ deaf VIA 1", ticks=115)
 
@@ -353,6 +355,6 @@ def test_when_a_timeout_of_the_store_has_a_reason(inside, outside):
 
 @pytest.mark.parametrize(("timeout", "expected"), [(3, "not checked"), (4, "violated")])
 @pytest.mark.usefixtures("deaf_store")
-def test_a_timeout_is_forgiven_if_it_is_too_short_for_the_rounds(timeout, expected):
+def test_timeout_too_short_for_the_protocol_rounds_leaves_progress_unchecked(timeout, expected):
     head = f"OPERATION_TIMEOUT: {timeout}\n"
     assert status("progress", "120 READ deaf VIA 1", ticks=130, head=head) == expected

@@ -102,7 +102,7 @@ def histories(draw: st.DrawFn) -> list[Call]:
 @settings(max_examples=250)
 @given(histories())
 @pytest.mark.slow
-def test_the_search_agrees_with_trying_all_orders(calls: list[Call]) -> None:
+def test_linearizability_search_agrees_with_trying_all_orders(calls: list[Call]) -> None:
     result = check_history("k", calls)
     assert (not result.misplaced) == is_linearizable(happened(calls))
     if result.since is not None:
@@ -132,7 +132,7 @@ def test_a_contradiction_does_not_depend_on_other_operations(calls: list[Call]) 
 @pytest.mark.slow
 @settings(max_examples=100)
 @given(histories())
-def test_the_monitor_finds_a_contradiction_with_the_result_that_causes_it(
+def test_monitor_reports_a_contradiction_in_the_tick_of_the_contradicting_result(
     calls: list[Call],
 ) -> None:
     monitor, since, text = LinearizabilityMonitor(), None, ""
@@ -265,7 +265,7 @@ ANOMALIES: dict[str, tuple[str, str]] = {
 
 
 @pytest.mark.parametrize("name", ANOMALIES)
-def test_a_sentence_names_the_calls_that_contradict_each_other(name: str) -> None:
+def test_anomaly_text_names_the_contradicting_calls(name: str) -> None:
     lines, text = ANOMALIES[name]
     result = check_history("k", history(lines))
     assert result.text == text
@@ -275,7 +275,7 @@ def test_a_sentence_names_the_calls_that_contradict_each_other(name: str) -> Non
 
 
 @pytest.mark.parametrize("outcome", ["", "!", "?"])
-def test_an_unknown_kind_is_refused(outcome: str) -> None:
+def test_unknown_operation_kind_is_refused(outcome: str) -> None:
     calls = history(f"10-12 VIA 1 create old\n20-22 VIA 1 append new {outcome}")
     with pytest.raises(ValueError, match="does not know the operation 'append'"):
         check_history("k", calls)
@@ -283,20 +283,20 @@ def test_an_unknown_kind_is_refused(outcome: str) -> None:
         LinearizabilityMonitor().add_call(calls[1])
 
 
-def test_a_condition_sees_values_that_are_never_read() -> None:
+def test_failed_exchange_can_be_explained_by_a_value_that_is_never_read() -> None:
     lost_update, refused = "15-25 VIA 2 update unread ?\n", "30-32 VIA 3 exchange old new !"
     create = "10-12 VIA 1 create old\n"
     assert check_history("k", history(create + lost_update + refused)).order == (1, 2, 3)
     assert check_history("k", history(create + refused)).misplaced == (1, 2)
 
 
-def test_a_write_may_need_no_key_and_may_depend_on_the_value() -> None:
+def test_model_supports_unconditional_writes_and_writes_that_extend_the_value() -> None:
     calls = "10-12 VIA 1 put a\n20-24 VIA 1 put b\n30-34 VIA 1 extend c\n30-34 VIA 2 extend d\n"
     assert check_history("k", history(f"{calls}40-42 VIA 1 read bdc")).order == (1, 2, 4, 3, 5)
     assert check_history("k", history(f"{calls}40-42 VIA 1 read bd")).since == 42
 
 
-def test_two_conditions_cannot_both_find_the_value_that_each_replaces() -> None:
+def test_two_exchanges_of_the_same_old_value_cannot_both_succeed() -> None:
     calls = """
     10-12 VIA 1 create a
     20-30 VIA 2 exchange a b
@@ -306,7 +306,7 @@ def test_two_conditions_cannot_both_find_the_value_that_each_replaces() -> None:
     assert check_history("k", history(calls)).since == 30
 
 
-def test_a_condition_may_need_writes_before_it_that_restore_the_value() -> None:
+def test_exchange_may_be_ordered_after_writes_that_restore_the_expected_value() -> None:
     calls = """
     10-12 VIA 1 create a
     20-40 VIA 2 update b
@@ -331,7 +331,7 @@ def test_a_write_that_timed_out_may_take_effect_much_later() -> None:
     )
 
 
-def test_of_two_reads_that_end_together_the_wrong_one_is_not_in_the_order() -> None:
+def test_order_omits_the_wrong_read_when_two_reads_end_together() -> None:
     calls = """
     10-12 VIA 1 create tea
     20-24 VIA 1 update milk

@@ -17,39 +17,39 @@ def history_of(text, *injected):
 
 
 def marks_of(history, kind):
-    return [one for one in history.marks if one.kind == kind]
+    return [mark for mark in history.marks if mark.kind == kind]
 
 
-def test_each_kind_has_a_sentence():
+def test_each_mark_kind_has_a_sentence():
     assert {*SENTENCES} == {*get_args(MarkKind)} - {""}
 
 
-def test_a_crash_says_whether_a_person_injected_it():
+def test_crash_mark_records_whether_the_crash_was_injected():
     history = history_of(f"{HEAD}AT 30 FAIL 2\n", "AT 30 FAIL 3")
-    crashes = {(one.peer, one.injected) for one in marks_of(history, "crashed")}
+    crashes = {(mark.peer, mark.injected) for mark in marks_of(history, "crashed")}
     assert crashes == {(2, False), (3, True)}
-    assert {one.peer for one in marks_of(history, "removed")} == {2, 3}
+    assert {mark.peer for mark in marks_of(history, "removed")} == {2, 3}
 
 
-def test_the_removal_of_a_live_member_names_both_peers_and_its_question():
+def test_false_removal_names_both_peers_and_links_to_a_why_query():
     history = history_of(f"{HEAD}AT 20 PAUSE 4\n")
-    verdict = next(one for one in history.properties if one.kind == "removed-alive")
+    verdict = next(change for change in history.properties if change.kind == "removed-alive")
     observer, member = verdict.peers
-    mark = next(one for one in marks_of(history, "violated") if one.detail == "accuracy")
+    mark = next(mark for mark in marks_of(history, "violated") if mark.detail == "accuracy")
     assert (member, mark.why) == (4, f"removed=4&by={observer}&tick={verdict.tick}")
-    assert [one.peer for one in marks_of(history, "wrongly-suspected")] == [4]
+    assert [mark.peer for mark in marks_of(history, "wrongly-suspected")] == [4]
 
 
 def test_a_wrong_answer_names_its_operation():
     history = history_of(STALE_READ)
-    verdict = next(one for one in history.properties if one.kind == "wrong-answer")
+    verdict = next(change for change in history.properties if change.kind == "wrong-answer")
     assert (verdict.key, verdict.transaction, verdict.peers) == ("coffee", 3, (3,))
-    mark = next(one for one in marks_of(history, "violated") if one.detail == "consistency")
+    mark = next(mark for mark in marks_of(history, "violated") if mark.detail == "consistency")
     assert mark.why == "operation=3"
 
 
-def test_a_wait_has_its_statement_and_its_advice_apart():
+def test_wait_verdict_has_separate_fields_for_summary_and_advice():
     history = history_of("MAX_NNB: 3\nTICKS: 40\nAT 15 CREATE k v\nAT 30 FAIL 2\nAT 30 FAIL 3\n")
-    wait = next(one for one in history.properties if one.kind == "wait")
+    wait = next(change for change in history.properties if change.kind == "wait")
     assert wait.peers == (2, 3)
     assert wait.text == f"{wait.brief} {wait.advice}"

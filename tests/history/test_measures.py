@@ -20,14 +20,14 @@ def measured(run: rs.Run, measure: type[rs.Measure]) -> Any:
 
 
 @pytest.mark.slow
-def test_a_fresh_python_explains_them() -> None:
+def test_help_on_measures_works_in_a_fresh_interpreter() -> None:
     program = "import ringscope as rs; help(rs.measures)"
     assert b"false_removals" in subprocess.check_output([sys.executable, "-c", program])
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("faults", ["AT 20 DROP 0.9", "AT 20 DROP 0.9\nAT 30 DELAY 3"])
-def test_lost_messages_were_sent(faults: str) -> None:
+def test_lost_messages_count_as_sent(faults: str) -> None:
     """Two peers gossip to each other in every tick, whatever becomes of it."""
     run = rs.run(PAIR, faults)
     row = measured(run, rs.measures.messages)
@@ -37,7 +37,7 @@ def test_lost_messages_were_sent(faults: str) -> None:
     assert {*rs.plots.traffic(run.history)["data"][0]["y"][20:]} == {2}
 
 
-def test_deleted_keys_weigh_nothing() -> None:
+def test_balance_ignores_deleted_keys() -> None:
     one_each = rs.run(PAIR, "AT 40 CREATE coffee 1\nAT 40 CREATE tea 1", replicas=1)
     assert [*measured(one_each, rs.measures.balance)[["most", "least"]]] == [1, 1]
     deleted = one_each.branch(60, "DELETE tea")
@@ -62,7 +62,7 @@ def test_every_alarm_in_a_silent_network_is_false() -> None:
     assert (row.false_suspicions, row.false_removals) == (6 * 5, 6 * 5)
 
 
-def test_a_crash_that_no_peer_is_left_to_detect_has_no_time() -> None:
+def test_detection_measure_ignores_crashes_that_leave_no_observer() -> None:
     run = rs.run("MAX_NNB: 3\nTICKS: 200\nAT 50 FAIL 3\nAT 150 FAIL 1\nAT 150 FAIL 2\n")
     last = run.members.query("change == 'removed'").tick.max()
     assert [*measured(run, rs.measures.detection)[["removed", "missed"]]] == [last - 50, 0]
@@ -104,7 +104,7 @@ class Local(rs.Node):
         (["29 WRITE tea new VIA 1"], 0, 0),
     ],
 )
-def test_the_reads_of_a_node_are_judged_by_its_answers(
+def test_staleness_of_a_node_is_measured_from_its_answers(
     lines: list[str], reads: int, stale: int
 ) -> None:
     timeline = "".join(f"AT {line}\n" for line in [*lines, "30 READ tea VIA 2"])
@@ -144,7 +144,7 @@ class Relay(rs.Node):
         ("AT 1 FAIL 3", None),
     ],
 )
-def test_hops_are_the_chain_up_to_the_answer_however_long_it_takes(fault, hops) -> None:
+def test_hops_count_the_message_chain_to_the_answer_regardless_of_delays(fault, hops) -> None:
     text = f"MAX_NNB: 5\nTICKS: 50\nOPERATION_TIMEOUT: 20\nAT 10 READ k VIA 1\n{fault}"
     cluster = rs.Cluster(rs.load(text, node=Relay))
     measure = rs.measures.hops(cluster.scenario)
@@ -159,7 +159,7 @@ def test_a_round_trip_to_many_peers_is_two_hops(node, hops) -> None:
     assert measured(rs.run(f"{SIX}{node}AT 50 READ tea"), rs.measures.hops).hops == hops
 
 
-def test_a_late_repair_does_not_pass_for_the_write_whose_promise_it_overrode() -> None:
+def test_value_of_a_late_repair_counts_as_older_than_the_confirmed_write() -> None:
     versions, repair = _Versions(), make_repair_version((30, 2, 1), 34, 3)
     versions.on_event(CopyStored(40, 1, "tea", "new", (37, 2, 1), "write"))
     versions.on_event(CopyStored(40, 3, "tea", "old", repair, "repair"))

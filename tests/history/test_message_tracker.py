@@ -50,7 +50,7 @@ def test_a_window_has_every_message_of_its_ticks() -> None:
         if isinstance(event, MessagesSent) and 20 <= event.tick < 26
         for row in zip(event.kinds, event.sources, event.targets, event.fates, strict=True)
     ]
-    ticks = [parse_id(one)[0] for one in found.ids]
+    ticks = [parse_id(message_id)[0] for message_id in found.ids]
     seen = zip(ticks, found.kinds, found.sources, found.targets, found.fates, strict=True)
     assert list(seen) == expected
     assert found.total == len(expected) == sum(found.counts)
@@ -124,7 +124,7 @@ def test_a_window_with_too_many_messages_lists_some_and_counts_all() -> None:
         assert rows(thin) == rows(whole)[:: thin.every]
 
 
-def test_a_held_message_arrives_when_it_is_released() -> None:
+def test_held_message_arrives_when_the_clog_ends() -> None:
     text = "MAX_NNB: 4\nTICKS: 60\nSTARTS_PER_TICK: 4\nAT 20 CLOG FROM 1 TO 2 UNTIL 27\n"
     held = window(run_of(text), first=20, until=24, source=1, target=2)
     assert held.total > 0
@@ -134,7 +134,7 @@ def test_a_held_message_arrives_when_it_is_released() -> None:
     assert set(early.arrivals) == {None}, "not known yet"
 
 
-def test_a_message_to_a_paused_peer_waits_for_it() -> None:
+def test_message_to_a_paused_peer_arrives_when_the_peer_resumes() -> None:
     text = "MAX_NNB: 4\nTICKS: 60\nSTARTS_PER_TICK: 4\nAT 20 PAUSE 2 UNTIL 27\n"
     found = window(run_of(text), first=20, until=24, target=2)
     assert found.total > 0
@@ -144,10 +144,10 @@ def test_a_message_to_a_paused_peer_waits_for_it() -> None:
 def test_a_duplicate_has_the_id_of_its_original() -> None:
     text = "MAX_NNB: 4\nTICKS: 30\nSTARTS_PER_TICK: 4\nAT 20 DUPLICATE 1 UNTIL 22\n"
     found = window(run_of(text), first=20, until=22)
-    copies = [one for one in found.ids if "+" in one]
+    copies = [message_id for message_id in found.ids if "+" in message_id]
     assert copies
-    originals = Counter(one.split("+")[0] for one in found.ids)
-    assert {originals[one.removesuffix("+1")] for one in copies} == {2}
+    originals = Counter(message_id.split("+")[0] for message_id in found.ids)
+    assert {originals[message_id.removesuffix("+1")] for message_id in copies} == {2}
 
 
 @pytest.mark.slow
@@ -179,7 +179,9 @@ def test_suspicions_and_removals_are_listed() -> None:
     assert list(window(rerun, peer=3).moments) == of_three != changes
 
 
-def test_too_many_suspicions_and_removals_are_counted(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_suspicions_and_removals_beyond_the_limit_are_only_counted(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     rerun = run_of("MAX_NNB: 6\nTICKS: 60\nSTARTS_PER_TICK: 6\nAT 20 FAIL 2\n")
     everything = window(rerun).moments
     monkeypatch.setattr("ringscope.history.message_tracker.CHANGES_LISTED", 3)

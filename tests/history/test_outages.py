@@ -80,14 +80,14 @@ def is_forgiven(lines, head=""):
 
 
 @pytest.mark.parametrize("limit", LIMITS)
-def test_the_store_may_wait_only_while(limit):
+def test_timeout_after_an_outage_is_exempt_only_while_the_store_must_wait(limit):
     inside, outside = LIMITS[limit]
     assert is_forgiven(inside)
     assert not is_forgiven(outside)
 
 
 @pytest.mark.parametrize("line", ["JOIN 6", "RESTART 2"])
-def test_only_rules_9_may_wait_for_a_witness(line):
+def test_waiting_for_a_witness_is_exempt_only_under_rules_9(line):
     lines = f"{ALONE}; 150 {line}"
     assert [is_forgiven(lines, f"RULES: {rules}\n") for rules in (8, 9, 10)] == [False, True, False]
     assert not is_forgiven(f"{lines}; {back(150, 3)}", "RULES: 9\n")

@@ -49,7 +49,7 @@ def test_backgrounds_are_transparent(name: str) -> None:
     assert layout["paper_bgcolor"] == layout["plot_bgcolor"] == "rgba(0, 0, 0, 0)"
 
 
-def test_each_plot_shows_its_columns() -> None:
+def test_each_plot_shows_the_right_series() -> None:
     shown = {
         line["name"]: tuple(line["y"])
         for plot in (traffic, members, copies)

@@ -28,7 +28,7 @@ def test_a_peer_that_has_left_or_is_forgotten_is_down_but_not_awaited():
     assert after(*stops, forget, PeerStarted(12, 3, False)).lives[3].origin == "new"
 
 
-def test_a_peer_remembers_across_a_crash_only_with_its_disk():
+def test_peer_keeps_its_state_across_a_crash_only_with_its_disk():
     crashes = PeerFailed(5, 1, False), PeerFailed(5, 2, False)
     presence = after(*crashes, PeerStarted(8, 2, False, True), PeerStarted(9, 1, False))
     assert [*presence.up] == [3, 2, 1]

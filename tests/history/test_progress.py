@@ -25,7 +25,11 @@ def progress(lines: str) -> PropertySummary:
                 outcomes.append(event.outcome)
 
     scenario = parse_scenario(f"MAX_NNB: 3\nTICKS: 130\nRULES: 6\n{lines}\n", "progress")
-    [found] = [one for one in judge_run(scenario, observers=[Clients()]) if one.name == "progress"]
+    [found] = [
+        verdict
+        for verdict in judge_run(scenario, observers=[Clients()])
+        if verdict.name == "progress"
+    ]
     assert "timeout" in outcomes
     return found
 
@@ -34,7 +38,7 @@ def test_a_writer_may_time_out_while_others_are_served() -> None:
     assert progress(BURST).standing == "holds"
 
 
-def test_but_not_in_a_jam() -> None:
+def test_write_timeout_violates_progress_if_no_writer_of_the_key_is_served() -> None:
     found = progress(BURST + "".join(f"AT {at} UPDATE tea c VIA 1\n" for at in range(33, 60, 3)))
     assert (found.violated_at, found.kept) == (52, False)
     assert found.text == (
@@ -67,7 +71,7 @@ def test_but_not_in_a_jam() -> None:
         ),
     ],
 )
-def test_what_is_a_reason_and_what_is_none(
+def test_timeout_is_exempt_from_progress_only_in_circumstances_that_explain_the_delay(
     reason: str, no_reason: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """From tick 100 on coordinators ignore all replies, so only the circumstances differ."""

@@ -132,8 +132,11 @@ def test_verdicts_agree_with_the_state_of_the_cluster(
             monitored.cluster.inject(parse_action(due.pop(0)[1], tick, 6))
         monitored.step()
         standing = monitored.monitor.standing
-        now = {one.name: one for one in summarize_properties(monitored.monitor.changes)}
-        is_true = {name: one.standing == "holds" or one.is_unchecked for name, one in now.items()}
+        now = {verdict.name: verdict for verdict in summarize_properties(monitored.monitor.changes)}
+        is_true = {
+            name: verdict.standing == "holds" or verdict.is_unchecked
+            for name, verdict in now.items()
+        }
         assert is_true["completeness"] == monitored.complete(), tick
         assert is_true["agreement"] == monitored.agreed(), tick
         assert is_true["replicas"] == monitored.placed(), tick
@@ -155,7 +158,7 @@ def changes(text: str) -> tuple[PropertyChange, ...]:
 
 
 def judged(text: str) -> dict[str, PropertySummary]:
-    return {one.name: one for one in summarize_properties(changes(text))}
+    return {verdict.name: verdict for verdict in summarize_properties(changes(text))}
 
 
 @pytest.mark.parametrize("name", COURSE_SCENARIOS)
@@ -163,12 +166,14 @@ def test_all_properties_hold_in_the_scenarios_of_the_course(name: str) -> None:
     scenario = load_scenario(shipped()[name])
     history = history_of(scenario)
     found = summarize_properties(history.properties)
-    assert all(one.standing == "holds" or one.is_unchecked for one in found)
-    unasked = {"consistency"} if {one.kind for one in history.operations} == {"create"} else set()
+    assert all(verdict.standing == "holds" or verdict.is_unchecked for verdict in found)
+    unasked = {"consistency"} if {op.kind for op in history.operations} == {"create"} else set()
     if not history.operations:
         unasked = {"replicas", "durability", "consistency", "progress"}
-    shipped_ones = {one.name: one for one in found[:7]}  # a contributor's may need other operations
-    assert {name for name, one in shipped_ones.items() if one.is_unchecked} == unasked
+    shipped_ones = {
+        verdict.name: verdict for verdict in found[:7]
+    }  # a contributor's may need other operations
+    assert {name for name, verdict in shipped_ones.items() if verdict.is_unchecked} == unasked
     assert not [mark for mark in history.marks if mark.lane == "property"]
 
 
@@ -191,23 +196,27 @@ VIOLATED: dict[str, set[str]] = {
 def test_other_shipped_scenarios_violate_what_they_demonstrate_and_recover(name: str) -> None:
     scenario = load_scenario(shipped()[name])
     found = summarize_properties(history_of(scenario).properties)
-    assert {one.name for one in found if one.violated_at is not None} == VIOLATED[name]
-    others = [one for one in found if one.violated_at is None]
-    undecided = [one.name for one in others if one.standing != "holds" and not one.is_unchecked]
+    assert {verdict.name for verdict in found if verdict.violated_at is not None} == VIOLATED[name]
+    others = [verdict for verdict in found if verdict.violated_at is None]
+    undecided = [
+        verdict.name
+        for verdict in others
+        if verdict.standing != "holds" and not verdict.is_unchecked
+    ]
     assert undecided == (["durability"] if name == "large-group" else [])  # its victims stay down
 
 
 SETTLED = "MAX_NNB: 10\nTICKS: 400\nSEED: 3\nAT 50 CREATE k v VIA 1\n"
 
 
-def test_the_sentence_is_renewed_while_fewer_and_fewer_lists_are_wrong() -> None:
+def test_completeness_text_is_updated_as_member_lists_catch_up() -> None:
     texts = [c.text for c in changes(f"{SETTLED}AT 100 FAIL 4\n") if c.name == "completeness"]
     wrong = [text for text in texts if "peer 4, which is down" in text]
     assert "(9 lists are wrong)" in wrong[0]
     assert len(wrong) > 1
 
 
-def test_a_crash_leaves_the_lists_open_until_it_is_detected() -> None:
+def test_completeness_is_open_until_a_crash_is_detected() -> None:
     text = f"{SETTLED}AT 100 FAIL 4\n"
     standings = [(c.tick, c.standing) for c in changes(text) if c.name == "completeness"]
     later = standings[standings.index((101, "open")) :]
@@ -246,7 +255,7 @@ def test_peers_that_leave_or_restart_may_be_removed() -> None:
 
 
 @pytest.mark.slow
-def test_a_lasting_partition_violates_completeness_and_agreement_until_it_heals() -> None:
+def test_long_partition_violates_completeness_and_agreement_until_healed() -> None:
     text = f"{SETTLED}AT 100 PARTITION 1-5 | 6-10 UNTIL 300\n"
     found = judged(text)
     limit = recovery_limits(parse_scenario(text, "x")).members
@@ -286,7 +295,7 @@ def test_a_slow_network_gives_recovery_more_time() -> None:
         ("DROP 0.5 UNTIL 98", 52),
     ],
 )
-def test_deadlines_know_the_faults_in_force(fault: str, ticks: int) -> None:
+def test_recovery_deadline_depends_on_the_active_faults(fault: str, ticks: int) -> None:
     found = judged(f"MAX_NNB: 10\nTICKS: 102\nAT 90 {fault}\nAT 100 FAIL 4\n")
     assert found["completeness"].text.endswith(f"until tick {100 + ticks}.")
 
@@ -308,7 +317,7 @@ def test_running_peers_outside_the_group_violate_completeness(
     assert found.text.startswith(said)
 
 
-def test_the_first_violation_is_a_mark_and_only_the_first() -> None:
+def test_only_the_first_violation_of_a_property_is_marked() -> None:
     text = f"{SETTLED}AT 100 PARTITION 1-5 | 6-10 UNTIL 190\nAT 250 PARTITION 1-5 | 6-10\n"
     scenario = parse_scenario(text, "twice")
     marks = [mark for mark in history_of(scenario).marks if mark.lane == "property"]
@@ -317,24 +326,26 @@ def test_the_first_violation_is_a_mark_and_only_the_first() -> None:
     assert marks == sorted(marks, key=lambda mark: mark.tick)
 
 
-def test_a_run_can_be_judged_without_a_history() -> None:
+def test_judge_run_gives_the_same_verdicts_as_the_history() -> None:
     scenario = parse_scenario(SETTLED, "x")
     crashes = [parse_action("FAIL REPLICAS 3 k", 100)]
     builder = HistoryBuilder(scenario.placement)
     run(scenario, 7, [builder], crashes)
     found = judge_run(scenario, 7, crashes)
     assert found == summarize_properties(builder.full().properties)
-    assert [one.name for one in found if one.passed is None and one.checked] == ["durability"]
+    assert [verdict.name for verdict in found if verdict.passed is None and verdict.checked] == [
+        "durability"
+    ]
 
 
-def test_a_log_without_a_scenario_is_not_judged() -> None:
+def test_log_without_a_scenario_has_no_property_verdicts() -> None:
     builder = HistoryBuilder()
     builder.on_event(RunStarted(0, "a log", "", 0, 10, 700, "log"))
     builder.on_event(TickEnded(0, 0, 0, 0))
     assert builder.full().properties == ()
 
 
-def test_each_change_is_returned_once() -> None:
+def test_each_property_change_is_returned_once() -> None:
     scenario = parse_scenario(f"{SETTLED}AT 100 FAIL 4\n", "x")
     builder, cluster = HistoryBuilder(), Cluster(scenario, trace=False)
     found: list[PropertyChange] = []
@@ -345,7 +356,7 @@ def test_each_change_is_returned_once() -> None:
     assert tuple(found) == builder.full().properties
 
 
-def test_a_new_property_is_one_class(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_new_property_can_be_added_as_a_single_class(monkeypatch: pytest.MonkeyPatch) -> None:
     class Calm(Property):
         """No peer ever crashes."""
 

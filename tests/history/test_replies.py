@@ -44,12 +44,12 @@ def test_storing_and_answering_are_independent(handler, stored, target):
     assert replies(operation) == (dict.fromkeys((2, 4, 5), target) if target else {})
 
 
-def test_a_replica_may_answer_the_client_itself():
+def test_replica_may_answer_the_client_directly():
     node = from_source("mine", STORE.format("self.reply(client)")).reference
     assert replies(first_operation("AT 40 CREATE tea hot VIA 1", node=node)) == {2: 0}
 
 
-def test_a_coordinators_request_to_itself_is_no_answer():
+def test_coordinators_request_to_itself_does_not_count_as_a_reply():
     node = from_source("mine", STORE.format("pass")).reference
     assert replies(first_operation("AT 40 CREATE tea hot VIA 2", node=node)) == {}
 

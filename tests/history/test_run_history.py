@@ -79,7 +79,7 @@ def test_an_operation_has_its_answers_and_its_outcome() -> None:
     assert operation.value == "v"
 
 
-def test_an_answer_after_the_timeout_is_added() -> None:
+def test_replica_answer_after_the_timeout_is_added_to_the_operation() -> None:
     builder = build(read(1), OperationEnded(9, 1, "read", "k", None, 2, "timeout", 0, 0))
     build(ReplicaAnswered(11, 1, "read", "k", "v", 3, True), builder=builder)
     assert builder.full().operations[0].answers == (ReplicaAnswer(11, 3, True),)
@@ -122,7 +122,7 @@ def test_changes_add_up_to_the_complete_history() -> None:
 # --- series --------------------------------------------------------------------------------------
 
 
-def test_lists_are_counted_over_live_peers_and_others_only() -> None:
+def test_listed_series_counts_only_entries_of_live_peers_about_other_peers() -> None:
     series = build(*group_of(4), PeerFailed(1, 4, False), tick(1)).full().series
     assert series.live == (4, 3)
     assert series.listed == (12, 9), "a crashed peer lists no other, but three peers still list it"
@@ -146,7 +146,7 @@ def test_suspected_entries_are_counted() -> None:
     assert series.listed == (6, 6, 6, 5)
 
 
-def test_a_peer_is_no_member_before_it_has_joined() -> None:
+def test_peer_counts_as_live_only_after_joining() -> None:
     builder = build(RunStarted(0, "", "", 1, 2, 700, "0"), PeerStarted(0, 1, True))
     build(PeerStarted(0, 2, False), tick(0), MembersJoined(2, [2], [1]), builder=builder)
     assert build(tick(1), builder=builder).full().series.live == (1, 2)
@@ -174,7 +174,7 @@ def test_copies_and_missing_copies_are_counted() -> None:
     assert series.missing == (0, 0, 1, 0)
 
 
-def test_a_surplus_copy_of_one_key_does_not_replace_a_missing_one_of_another() -> None:
+def test_surplus_copy_of_a_key_does_not_offset_a_missing_copy_of_another_key() -> None:
     builder = build(*group_of(4), *map(stored, (1, 2, 3, 4)), stored(1, key="other"), tick(1))
     assert builder.full().series.missing == (0, 2)
     build(CopyDropped(2, 4, "k"), tick(2), builder=builder)
@@ -209,7 +209,7 @@ def test_a_failure_its_detection_and_its_removal_are_marked_once() -> None:
     ]
 
 
-def test_a_false_suspicion_is_called_wrong() -> None:
+def test_false_suspicion_is_marked_as_wrong() -> None:
     marks = build(*group_of(3), MembersSuspected(7, [2], [3])).full().marks
     assert texts(marks) == ["Peer 2 is the first to suspect peer 3, wrongly."]
 
@@ -277,7 +277,7 @@ def test_many_detections_of_a_tick_are_one_mark() -> None:
 # --- large groups --------------------------------------------------------------------------------
 
 
-def test_columns_may_be_arrays(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_membership_events_may_hold_numpy_arrays(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("ringscope.history.membership_matrix._BATCH", 3)
     facts = [
         *group_of(4),
@@ -305,9 +305,9 @@ def test_an_event_without_entries_changes_nothing() -> None:
 
 
 @pytest.mark.parametrize(("rules", "verbs"), [(7, {"RESTART"}), (8, {"RESTART", "FORGET"})])
-def test_a_stored_run_is_judged_by_its_own_rules_though_its_text_names_none(rules, verbs) -> None:
+def test_stored_run_is_checked_by_its_stored_rules_version(rules, verbs) -> None:
     text = "MAX_NNB: 3\nTICKS: 160\nAT 20 CREATE k v\nAT 30 FAIL 2\nAT 30 FAIL 3\nAT 90 READ k\n"
     inputs = RunInputs("stored", text, 1, rules=rules)
     inputs.play([builder := HistoryBuilder(inputs.scenario.placement)])
-    last = [one for one in builder.monitor.changes if one.name == "progress"][-1]
+    last = [change for change in builder.monitor.changes if change.name == "progress"][-1]
     assert {line.split()[0] for cure in last.cures for line in cure.lines} == verbs

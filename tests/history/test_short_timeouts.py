@@ -14,24 +14,28 @@ from ringscope.why.queries import WhyOperation
 WRITES = "30 CREATE tea hot; 60 UPDATE tea cold; 90 READ tea"
 #: Each kind, allowed and refused, far enough apart for the longest delay.
 EVERY_KIND = "; ".join(
-    f"{100 + 100 * place} {one}"
-    for place, one in enumerate(
+    f"{100 + 100 * place} {operation}"
+    for place, operation in enumerate(
         ["CREATE k a", "READ k", "UPDATE k b", "CREATE k c", "DELETE k", "READ k", "UPDATE k d"]
     )
 )
 
 
 def conf(lines: str, settings: str = "TICKS: 150") -> str:
-    return f"MAX_NNB: 5\n{settings}\n" + "".join(f"AT {one}\n" for one in lines.split("; "))
+    return f"MAX_NNB: 5\n{settings}\n" + "".join(f"AT {line}\n" for line in lines.split("; "))
 
 
 def progress(text: str):
-    return next(one for one in judge_run(parse_scenario(text, "delay")) if one.name == "progress")
+    return next(
+        verdict
+        for verdict in judge_run(parse_scenario(text, "delay"))
+        if verdict.name == "progress"
+    )
 
 
 def more_time(text: str) -> list[WithMoreTime]:
     facts = WhyOperation(1).answer(RunInputs.of(rs.load(text)).rerun()).facts
-    return [one for one in facts if isinstance(one, WithMoreTime)]
+    return [fact for fact in facts if isinstance(fact, WithMoreTime)]
 
 
 def timeouts(text: str, **values: object) -> int:
@@ -39,10 +43,10 @@ def timeouts(text: str, **values: object) -> int:
 
 
 @pytest.mark.parametrize("delay", [2, 3, 5, 8])
-def test_under_an_even_delay_the_value_is_the_least_that_does(delay):
+def test_suggested_timeout_is_minimal_under_a_constant_delay(delay):
     text = conf(f"25 DELAY {delay}; 30 CREATE tea hot")
     needed = progress(text).needed_timeout
-    assert [one.longer for one in more_time(text)] == [needed]
+    assert [fact.longer for fact in more_time(text)] == [needed]
     assert [timeouts(text, operation_timeout=needed - less) for less in (0, 1)] == [0, 1]
 
 
@@ -56,22 +60,22 @@ def test_under_an_even_delay_the_value_is_the_least_that_does(delay):
         "DELAY 2-3; 55 SLOW 3 EVERY 4",
     ],
 )  # fmt: skip
-def test_with_the_named_value_every_operation_is_answered(delays, before):
+def test_no_operation_times_out_with_the_suggested_timeout(delays, before):
     text = conf(f"55 {delays}{before}; {EVERY_KIND}", "TICKS: 790")
     assert timeouts(text) > 0
     assert timeouts(text, operation_timeout=progress(text).needed_timeout) == 0
 
 
-def test_a_read_of_a_quiet_key_needs_one_round_under_the_delay_of_its_time():
+def test_suggested_timeout_for_an_uncontended_read_is_a_round_at_the_current_delay():
     steps = "30 CREATE tea hot; 50 DELAY 5 UNTIL 80; 60 READ tea; 80 DELAY 12 UNTIL 99"
     assert progress(conf(steps)).needed_timeout == 12
 
 
-def test_a_timeout_that_is_too_short_for_a_sound_network_is_named():
+def test_longer_timeout_is_suggested_even_on_a_fault_free_network():
     assert progress(conf(WRITES, "TICKS: 150\nOPERATION_TIMEOUT: 3")).needed_timeout == 4
 
 
-def test_rivals_are_promised_nothing_by_the_value_alone():
+def test_timeout_advice_also_suggests_spacing_out_competing_writes():
     assert "between the writes" in progress(conf(f"25 DELAY 3; 32 DELETE tea; {WRITES}")).text
     assert "between the writes" not in progress(conf(f"25 DELAY 3; {WRITES}")).text
 
@@ -88,14 +92,14 @@ def test_rivals_are_promised_nothing_by_the_value_alone():
         "25 DELAY 4; 25 DROP MESSAGES write",  # which has met no message in the time that it had
     ],
 )
-def test_nothing_is_named_where_more_time_would_not_help(faults):
+def test_no_timeout_is_suggested_if_more_time_would_not_help(faults):
     text = conf(f"{faults}; 30 CREATE tea hot VIA 1")
     assert timeouts(text) == 1
     assert (progress(text).needed_timeout, more_time(text)) == (None, [])
 
 
 @pytest.mark.slow
-def test_for_a_node_only_a_run_with_that_value_names_one():
+def test_timeout_for_a_custom_node_is_suggested_only_by_rerunning():
     text = conf("25 DELAY 6; 30 CREATE tea hot", "TICKS: 150\nNODE: store")
     [fact] = more_time(text)
     assert progress(text).needed_timeout is None
@@ -103,7 +107,7 @@ def test_for_a_node_only_a_run_with_that_value_names_one():
 
 
 @pytest.mark.parametrize("options", [[], ["--properties", "--json"]])
-def test_run_names_it_once(options, tmp_path):
+def test_run_command_reports_the_suggested_timeout_once(options, tmp_path):
     (path := tmp_path / "delay.conf").write_text(conf(f"25 DELAY 2; {WRITES}"))
     result = CliRunner().invoke(main, ["run", str(path), "--out", str(tmp_path), *options])
     assert ('"needed_timeout": 12' in result.stdout) == bool(options)

@@ -47,7 +47,7 @@ class Peer(Chatty):
 
 
 def claiming(**claims):
-    return type("Claiming", (Peer,), {name: staticmethod(one) for name, one in claims.items()})
+    return type("Claiming", (Peer,), {name: staticmethod(check) for name, check in claims.items()})
 
 
 def of_each(read):
@@ -81,23 +81,23 @@ def of_each(read):
         (lambda node: node.now > 40 and node.moving, "holds"),
     ],
 )
-def test_only_a_change_of_what_it_reads_puts_an_invariant_at_stake(read, status):
+def test_invariant_is_exercised_only_if_a_value_that_it_reads_changes(read, status):
     assert verdicts("", of_each(read), ticks=45)["invariant"].status == status
 
 
 @pytest.mark.slow
-def test_peers_that_start_and_crash_change_no_value():
+def test_starts_and_crashes_do_not_exercise_an_invariant():
     found = verdicts("10 FAIL 2; 15 RESTART 2; 30 JOIN 4", of_each(lambda node: node.still))
     assert (found["invariant"].status, found["invariant"].checked) == ("never at stake", 0)
 
 
 @pytest.mark.parametrize(("tick", "status"), [(10, "never at stake"), (30, "holds")])
-def test_what_is_first_read_of_a_crashed_peer_is_compared_with_its_start(tick, status):
-    node = claiming(invariant=lambda nodes, crashed: all(one.moving < 2 for one in crashed))
+def test_value_first_read_from_a_crashed_peer_is_compared_with_its_initial_value(tick, status):
+    node = claiming(invariant=lambda nodes, crashed: all(peer.moving < 2 for peer in crashed))
     assert verdicts(f"{tick} FAIL 2", node, ticks=45)["invariant"].status == status
 
 
-def test_an_invariant_at_stake_does_not_hide_one_that_never_was():
+def test_exercised_invariant_does_not_hide_an_unexercised_invariant():
     node = claiming(
         invariant_a=lambda nodes: nodes[0].moving < 2, invariant_b=lambda nodes: not nodes[0].still
     )
@@ -112,12 +112,12 @@ ALLOWED = [0, 1]
 still = {}  # It has the name of an attribute, and the invariant never uses it.
 
 
-def test_a_constant_global_container_does_not_put_an_invariant_at_stake():
+def test_constant_global_container_does_not_exercise_an_invariant():
     node = claiming(invariant=lambda nodes: all(node.still in ALLOWED for node in nodes))
     assert verdicts("", node, ticks=45)["invariant"].status == "never at stake"
 
 
-def test_an_invariant_that_keeps_a_history_is_at_stake():
+def test_invariant_that_keeps_a_history_counts_as_exercised():
     def invariant(nodes, history=[]):  # noqa: B006
         history.append(nodes[0].still)
         return not any(history)
@@ -139,7 +139,7 @@ def test_an_invariant_may_close_over_a_variable_that_has_no_value_yet():
     later = False
 
 
-def test_watching_prints_nothing_and_adds_no_event_to_a_recording(capsys):
+def test_tracking_invariant_reads_adds_no_output_and_no_recorded_event(capsys):
     run = rs.run("MAX_NNB: 1\nTICKS: 5", node=of_each(lambda node: print("asked") or node.still))
     capsys.readouterr()
     RunInputs.of(run.scenario).play([EventRecorder(file := io.BytesIO())])
@@ -177,7 +177,7 @@ class Once(rs.Node):
     "command",
     ["run --properties", "run --properties --seeds 1-2", "grade", "hunt --schedules 8 --jobs 1"],
 )
-def test_that_something_never_happens_is_reported_and_passes(tmp_path, monkeypatch, command):
+def test_unexercised_invariant_is_reported_and_the_command_passes(tmp_path, monkeypatch, command):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "once.py").write_text(NEVER.format(duplication=False))
     done = CliRunner().invoke(main, f"{command} once.py")
@@ -185,7 +185,7 @@ def test_that_something_never_happens_is_reported_and_passes(tmp_path, monkeypat
 
 
 @pytest.mark.slow
-def test_a_search_names_only_the_invariants_that_no_schedule_put_at_stake():
+def test_hunt_reports_only_invariants_that_no_schedule_exercised():
     node = claiming(
         invariant_a=lambda nodes: nodes[0].moving < 2, invariant_b=lambda nodes: not nodes[0].still
     )

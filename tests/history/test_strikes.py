@@ -16,7 +16,7 @@ LOST = "20 BROADCAST 7 VIA 1; 20 DROP MESSAGE pass_on FROM 1 TO 2; 180 READ VIA 
     "idle", ["DROP MESSAGE pass_on", "DROP MESSAGES pass_on", "CUT", "CLOG", "DELAY 9", "DROP 0.9"]
 )
 @pytest.mark.parametrize("end", ["", "; 170 HEAL"])
-def test_a_fault_that_only_waits_is_no_obstacle_and_is_named(idle, end):
+def test_fault_without_effect_exempts_no_violation_and_is_reported(idle, end):
     found = verdicts(f"{LOST}; 20 {idle} FROM 3 TO 1{end}", Flood)
     assert found["consistency"].standing == "violated"
     assert found["faults"].is_unchecked
@@ -24,7 +24,7 @@ def test_a_fault_that_only_waits_is_no_obstacle_and_is_named(idle, end):
     assert "FROM 1 TO 2" not in found["faults"].text
 
 
-def test_a_fault_is_an_obstacle_from_its_strike_on():
+def test_fault_exempts_violations_only_after_taking_effect():
     found = verdicts(
         "5 DROP MESSAGE pass_on FROM 1 TO 2; 20 BROADCAST 7 VIA 1; 180 READ VIA 2", Flood
     )
@@ -34,7 +34,7 @@ def test_a_fault_is_an_obstacle_from_its_strike_on():
 
 
 @pytest.mark.slow
-def test_a_fault_that_only_waits_does_not_put_off_an_eventuality():
+def test_fault_without_effect_does_not_extend_the_liveness_deadline():
     class Never(Flood):
         eventually = staticmethod(lambda nodes: False)
 
@@ -78,29 +78,29 @@ SENT = "20 BROADCAST 7 VIA 1"
         (None, "20 DROP 0.1 UNTIL 28", "30 DROP 0", "30 DROP 0.5"),
     ],
 )  # fmt: skip
-def test_each_fault_without_an_effect_is_named(node, rest, missing, striking):
+def test_each_kind_of_fault_is_reported_when_without_effect(node, rest, missing, striking):
     found = verdicts(f"{missing}; {rest}", node, ticks=50)["faults"]
     assert found.is_unchecked
     assert f"AT {missing.split(';')[0]} never struck" in found.text
     assert "faults" not in verdicts(f"{striking}; {rest}", node, ticks=50)
 
 
-def test_an_operation_that_no_peer_could_take_is_named():
+def test_operation_that_no_peer_could_start_is_reported():
     assert "AT 0 READ k VIA 2 never began" in verdicts("0 READ k VIA 2", None)["faults"].text
     assert "faults" not in verdicts("3 READ k VIA 2", None)
 
 
-def test_a_wrong_clock_strikes_only_code_that_looks_at_the_time():
+def test_clock_skew_takes_effect_only_on_code_that_reads_the_time():
     assert "faults" in verdicts("10 SKEW 1 BY 5; 20 READ VIA 1", Flood, ticks=30)
     assert "faults" not in verdicts("10 SKEW 1 BY 5; 20 READ VIA 1", Punctual, ticks=30)
 
 
 @pytest.mark.parametrize(("ticks", "is_named"), [(100, True), (101, False)])
-def test_a_crash_of_the_course_after_the_last_tick_is_named(ticks, is_named):
+def test_course_crash_scheduled_after_the_last_tick_is_reported(ticks, is_named):
     assert ("faults" in verdicts("", ticks=ticks, head="SINGLE_FAILURE: 1\n")) == is_named
 
 
-def test_a_fault_that_never_strikes_leaves_no_assumption():
+def test_fault_without_effect_does_not_break_a_nodes_assumptions():
     node = type("Peer", (Forgetful,), {"assumes": rs.Assumptions(loss=False)})
     timeline = "10 DROP 0.5 UNTIL 30; 20 BROADCAST 1; 150 READ"
     assert status("consistency", timeline, node) == "violated"
@@ -109,12 +109,12 @@ def test_a_fault_that_never_strikes_leaves_no_assumption():
 
 @pytest.mark.parametrize("fault", ["DROP 0.002", "CUT FROM 3 TO 9", "DELAY 1-4 FROM 3 TO 9"])
 @pytest.mark.parametrize("seed", range(3))
-def test_a_fault_strikes_with_the_first_message_whose_fate_it_changes(fault, seed):
+def test_fault_takes_effect_with_the_first_message_whose_delivery_changes(fault, seed):
     inputs = RunInputs.of(rs.load(f"MAX_NNB: 10\nTICKS: 120\nAT 30 {fault}"), seed)
     traced, quick = [], []
     observer = SimpleNamespace(handlers=dict.fromkeys((MessagesSent, FaultStruck), traced.append))
     inputs.play([observer], trace=True)
     inputs.play([SimpleNamespace(handlers={FaultStruck: quick.append})])
-    first = next(one.tick for one in traced if type(one) is MessagesSent and any(one.fates))
-    assert [one.tick for one in quick] == [first]
-    assert quick == [one for one in traced if type(one) is FaultStruck]
+    first = next(event.tick for event in traced if type(event) is MessagesSent and any(event.fates))
+    assert [event.tick for event in quick] == [first]
+    assert quick == [event for event in traced if type(event) is FaultStruck]

@@ -149,14 +149,16 @@ def serving(server, workload):
         (Sleepy, "80 {take}; 82 {give}; 100 PAUSE 1 UNTIL 150", "open"),
     ],
 )
-def test_a_waiter_is_due_once_the_model_can_grant_it(workload, server, lines, standing):
+def test_waiting_request_must_be_answered_once_the_model_allows_an_answer(
+    workload, server, lines, standing
+):
     before, take, give = LINES[workload]
     timeline = f"{before}; {lines.format(take=take, give=give)}"
     found = verdicts(timeline, serving(server, workload))["progress"]
     assert (found.standing, found.violated_at is None) == (standing, standing != "violated")
 
 
-def test_a_free_lock_is_due_at_once():
+def test_unanswered_request_for_a_free_lock_violates_progress_at_its_timeout():
     assert verdicts("60 TAKE", serving(Mute, Lock))["progress"].violated_at == 70
 
 
@@ -179,18 +181,18 @@ class Impatient(Server):
         super().take(client)
 
 
-def test_a_node_that_refuses_at_once_has_no_excuse_for_waiting():
+def test_node_that_normally_refuses_at_once_has_no_exemption_for_waiting():
     lines = "10 TAKE; 20 TAKE VIA 1; 21 PAUSE 1 UNTIL 25; 100 TAKE"
     assert verdicts(lines, serving(Impatient, Lock))["progress"].violated_at == 110
     assert verdicts(lines, serving(Server, Lock))["progress"].violated_at is None
 
 
-def test_a_request_may_be_queued_behind_one_that_has_to_wait():
+def test_request_may_be_queued_behind_a_blocked_request():
     found = verdicts("60 TAKE 1; 70 TAKE 2; 90 TAKE 1", serving(Server, Semaphore))["progress"]
     assert (found.standing, "is not due" in found.text) == ("holds", True)
 
 
-def test_a_workload_with_a_judge_says_by_a_refusal_what_may_wait():
+def test_refusal_marks_a_request_as_blocking_in_a_workload_with_a_custom_judge():
     class Judged(Lock):
         def judge(self, operation):
             return "Too late." if operation.ended > 999 else None
@@ -200,7 +202,7 @@ def test_a_workload_with_a_judge_says_by_a_refusal_what_may_wait():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("workload", [Lock, Semaphore])
-def test_the_search_tells_a_waiter_from_a_lost_hand_over(workload):
+def test_hunt_distinguishes_legitimate_waiting_from_a_lost_hand_over(workload):
     assert [*rs.hunt(serving(Server, workload), schedules=60)] == []
     [found] = rs.hunt(serving(Sleepy, workload), schedules=400)
     assert (found.broken.property, found.broken.kind) == ("progress", "waiting-client")

@@ -9,7 +9,7 @@ from models.cures import find_faults, play
 @pytest.mark.parametrize(
     "seeds", [range(150), pytest.param(range(150, 400), marks=pytest.mark.release)]
 )
-def test_whatever_people_click_together_is_answered_or_cured_by_each_offered_click(seeds):
+def test_random_scenario_is_either_answered_or_unblocked_by_each_suggested_fix(seeds):
     found = {seed: faults for seed in seeds if (faults := find_faults(seed)) is not None}
     assert {seed: faults for seed, faults in found.items() if faults} == {}
     assert len(seeds) / 4 < len(found) < len(seeds) * 3 / 4  # both sides are tested
@@ -53,15 +53,15 @@ THREE_BACK = f"{OUTAGE}; 45 RESTART 1 KEEP; 45 RESTART 2 KEEP; 45 RESTART 3 KEEP
         (5, "40 FAIL 2; 40 FAIL 3", (), []),
     ],
 )
-def test_the_cures_come_before_any_timeout_and_remove_all_that_is_in_the_way(
+def test_fixes_are_suggested_before_any_timeout_and_each_unblocks_the_store(
     peers, timeline, awaited, titles
 ):
     lines = ["20 CREATE k a", *timeline.split("; ")]
     _, verdict = play(peers, lines, 160)
-    assert (tuple(verdict.peers), [one.title for one in verdict.cures]) == (awaited, titles)
+    assert (tuple(verdict.peers), [fix.title for fix in verdict.cures]) == (awaited, titles)
     for cure in verdict.cures:
         assert cure.line == cure.lines[0]
         clicked = [*lines, *(f"160 {line}" for line in cure.lines)]
         ends, cured = play(peers, [*clicked, "260 READ k VIA 1"], 280)
-        assert [(one.outcome, one.value) for one in ends] == [("success", "a")] * 2
+        assert [(end.outcome, end.value) for end in ends] == [("success", "a")] * 2
         assert cured.cures == ()

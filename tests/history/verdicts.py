@@ -8,7 +8,7 @@ def verdicts(timeline, node=None, peers=3, ticks=200, head=""):
     lines = "".join(f"AT {line.strip()}\n" for line in timeline.split(";") if line.strip())
     text = f"MAX_NNB: {peers}\nTICKS: {ticks}\n{head}{lines}"
     scenario = (rs.run(text, node=node) if node else rs.run(text)).scenario
-    return {one.name: one for one in rs.judge_run(scenario, 1)}
+    return {verdict.name: verdict for verdict in rs.judge_run(scenario, 1)}
 
 
 def status(name, *arguments, **options):

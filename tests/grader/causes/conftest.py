@@ -36,7 +36,9 @@ def found_in_any_check(log: CourseLog, scenario: Scenario, live: LiveRun | None 
     """Return the ids of the detectors that speak if they are asked about checks that are won."""
     checks = [*grade_official(log, scenario).checks, *(() if live else grade_strict(log).checks)]
     asked = [LostCheck.of(log, check) for check in checks]
-    return {one.detector for lost in asked for stage in STAGES for one in stage.causes(lost, live)}
+    return {
+        found.detector for lost in asked for stage in STAGES for found in stage.causes(lost, live)
+    }
 
 
 def causes(check: Check) -> str:

@@ -46,7 +46,9 @@ def expire(age: int, observers: range = PEERS) -> Edit:
 
 def join_only_earlier_peers(lines: Lines) -> Lines:
     pairs = [(peer, other) for peer in PEERS for other in PEERS if other < peer or peer == 1]
-    return without(lines, "joined") + [member_line(one, 3, other, "joined") for one, other in pairs]
+    return without(lines, "joined") + [
+        member_line(peer, 3, other, "joined") for peer, other in pairs
+    ]
 
 
 def remove_in_every_tick(lines: Lines) -> Lines:
@@ -118,12 +120,12 @@ DEFECTS = {**{words: ("multifailure", edit) for words, edit in MEMBERSHIP.items(
 
 
 @pytest.mark.parametrize("words", DEFECTS)
-def test_the_defect_is_the_only_cause(
+def test_defect_of_a_whole_log_is_the_only_cause_reported(
     words: str, perfect: dict[str, Lines], explain: Explain
 ) -> None:
     test, edit = DEFECTS[words]
     lost = [check.explanation for check in explain(test, edit(perfect[test])).values()]
-    said = [cause for one in lost if one and one.specific for cause in one.causes]
+    said = [cause for loss in lost if loss and loss.specific for cause in loss.causes]
     assert said
     assert [cause for cause in said if words not in cause] == []
 
@@ -135,18 +137,22 @@ def test_wrong_roles_are_not_blamed_for_official_points(
     assert "needs a timeout" in causes(explain("read", lines)["read.3.1"])
 
 
-def test_a_ring_that_never_shrinks(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_ring_that_keeps_removed_members_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = drop(r"\[27[67]\]")(perfect["read"])
     assert "keep removed members in the ring" in causes(explain("read", lines)["read.3.2"])
 
 
-def test_a_ring_that_gets_a_failed_peer_back(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_ring_that_adds_a_failed_peer_again_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = drop(r"\[27[67]\]")(perfect["read"])
     back = member_line(peers_logging(lines, 275, "READ")[0], 270, failed(lines)[0], "joined")
     assert "brings removed peers back" in causes(explain("read", [*lines, back])["read.3.2"])
 
 
-def test_a_fail_in_every_tick_is_not_called_late(
+def test_fail_logged_in_every_tick_is_not_diagnosed_as_late(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     [fail] = (line for line in perfect["read"] if "[235] coordinator" in line)
@@ -154,12 +160,14 @@ def test_a_fail_in_every_tick_is_not_called_late(
     assert causes(explain("read", lines)["read.3.1"]).endswith("and ignore later replies.")
 
 
-def test_a_quorum_of_three(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_waiting_for_all_three_replicas_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = without(perfect["read"], "[177]")
     assert "only if all replicas do" in causes(explain("read", lines)["read.2"])
 
 
-def test_a_replica_that_is_behind_with_its_queue(
+def test_replica_with_a_queue_backlog_is_diagnosed(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     reply = next(line for line in perfect["read"] if "[276] server" in line)
@@ -167,13 +175,13 @@ def test_a_replica_that_is_behind_with_its_queue(
     assert "the whole queue in every tick" in causes(explain("read", lines)["read.4"])
 
 
-def test_a_store_without_debuglog_has_not_stopped(
+def test_store_log_without_debug_lines_loses_no_checks(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     assert explain("create", drop("Starting|Trying|@@time")(perfect["create"])) == {}
 
 
-def test_an_entry_that_the_search_for_timeouts_skips(
+def test_timeout_scan_that_skips_an_entry_is_diagnosed(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = perfect["multifailure"]
@@ -181,12 +189,14 @@ def test_an_entry_that_the_search_for_timeouts_skips(
     assert "skips an entry" in causes(explain("multifailure", lines)["multi.accuracy"])
 
 
-def test_a_value_that_replicas_garble(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_value_garbled_by_replicas_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = changed(perfect["read"], "value=value", "value=", "read success")
     assert "stored or looked up wrongly" in causes(explain("read", lines)["read.1"])
 
 
-def test_removals_of_other_entries_than_the_failed_ones(
+def test_removal_of_the_wrong_entry_is_diagnosed(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = perfect["multifailure"]
@@ -196,13 +206,15 @@ def test_removals_of_other_entries_than_the_failed_ones(
     assert "another entry's address" in causes(explain("multifailure", lines)["multi.accuracy"])
 
 
-def test_a_timeout_that_logs_success(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_timeout_that_logs_success_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     late = replace(r"\[\d+\] coordinator: delete fail", "[170] coordinator: delete success")
     text = causes(explain("delete", late(perfect["delete"]))["delete.2"])
     assert "the timeout logs success" in text
 
 
-def test_a_coordinator_that_asks_itself_and_has_the_first_key(
+def test_coordinator_querying_only_itself_is_diagnosed_even_if_it_has_the_first_key(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = changed(ask_only_oneself(perfect["read"]), "read fail", "read success", "[151]")
@@ -218,7 +230,7 @@ def test_a_missing_key_is_not_blamed_for_a_wrong_fail(
     assert "counted as negative" in causes(explain("read", lines)["read.2"])
 
 
-def test_a_result_with_the_kind_and_the_empty_key_of_a_reply(
+def test_wrong_log_function_is_diagnosed_even_if_the_key_is_empty(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     change = replace(r"coordinator: create(.*key=).*", r"coordinator: read\1, value=")
@@ -226,7 +238,7 @@ def test_a_result_with_the_kind_and_the_empty_key_of_a_reply(
     assert "logReadSuccess is called instead of logCreateSuccess" in causes(lost)
 
 
-def test_a_member_that_comes_back_shows_that_heartbeats_arrive(
+def test_member_that_rejoins_rules_out_missing_heartbeats_as_a_cause(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = perfect["singlefailure"]
@@ -248,7 +260,9 @@ def test_early_removals_do_not_hide_entries_that_are_never_erased(
     assert "the entry is not erased" in text
 
 
-def test_replies_that_have_the_key_for_a_value(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_replies_with_the_key_in_place_of_the_value_are_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     edit = replace(r"(coordinator: read) \w+(.*key=)(\w+).*", r"\1 success\2, value=\3")
     lost = explain("read", edit(perfect["read"]))
     assert "a reply has no key" in causes(lost["read.2"])
@@ -264,7 +278,7 @@ def test_replies_that_have_the_key_for_a_value(perfect: dict[str, Lines], explai
         ("delete.2", "fail", "success", "it must log a fail"),
     ],
 )
-def test_the_wrong_outcome_without_a_key_is_no_silence(
+def test_wrong_outcome_without_a_key_is_not_diagnosed_as_a_missing_result(
     step: str, right: str, wrong: str, words: str, perfect: dict[str, Lines], explain: Explain
 ) -> None:
     test = step.partition(".")[0]

@@ -15,7 +15,7 @@ from .conftest import (
 CHECK = Check("read.2", "Read it", 0, 9, False, "Expected much, saw little.")
 
 
-def test_an_empty_log(explain: Explain) -> None:
+def test_empty_log_is_the_cause_of_every_lost_check(explain: Explain) -> None:
     for lines in [], [""], ["131"]:
         checks = explain("singlefailure", lines)
         assert len(checks) == 10
@@ -23,7 +23,7 @@ def test_an_empty_log(explain: Explain) -> None:
             assert "stopped" in causes(check) or "empty or missing" in causes(check)
 
 
-def test_a_file_that_is_not_a_log(explain: Explain) -> None:
+def test_file_that_is_not_a_log_is_diagnosed(explain: Explain) -> None:
     check = explain("singlefailure", ["hello", "world"])["single.join"]
     assert (
         "No line of the log is a record of the course's logger; it begins with 'hello'"
@@ -31,7 +31,9 @@ def test_a_file_that_is_not_a_log(explain: Explain) -> None:
     )
 
 
-def test_a_membership_program_that_stops(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_membership_program_that_stops_early_is_diagnosed_with_its_last_line(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = perfect["singlefailure"][:60]
     last = lines[-1].split("] ")[1]
     for check in explain("singlefailure", lines).values():
@@ -40,7 +42,7 @@ def test_a_membership_program_that_stops(perfect: dict[str, Lines], explain: Exp
         assert check.evidence[-1].line == 60
 
 
-def test_a_program_that_stops_after_the_last_removal(
+def test_stopping_after_the_last_removal_loses_only_the_strict_end_check(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     checks = explain("singlefailure", without(perfect["singlefailure"], "@@time"))
@@ -48,7 +50,7 @@ def test_a_program_that_stops_after_the_last_removal(
     assert "and the time line of tick 500 is missing" in causes(checks["strict.single.end"])
 
 
-def test_a_missing_time_line_shows_nothing_if_the_peer_that_logs_it_has_failed(
+def test_missing_time_line_is_not_diagnosed_as_a_stop_if_peer_1_has_failed(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     before = [line for line in perfect["singlefailure"] if "[100]" not in line]
@@ -60,7 +62,9 @@ def test_a_missing_time_line_shows_nothing_if_the_peer_that_logs_it_has_failed(
     assert "No peer logged a removal in the 599 ticks after the failure" in text
 
 
-def test_a_program_that_aborts(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_abort_is_diagnosed_with_its_message_and_line(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = [
         *perfect["singlefailure"][:60],
         " 1.0.0.0:0 [9] Unable to join self to group. Exiting.",
@@ -71,16 +75,14 @@ def test_a_program_that_aborts(perfect: dict[str, Lines], explain: Explain) -> N
     )
 
 
-def test_lines_with_bytes_that_grep_does_not_print(
-    perfect: dict[str, Lines], explain: Explain
-) -> None:
+def test_lines_with_binary_bytes_are_diagnosed(perfect: dict[str, Lines], explain: Explain) -> None:
     lines = [f"{x}\udc9d" if "[276]" in x and "server" in x else x for x in perfect["read"]]
     text = causes(explain("read", lines)["read.3.2"])
     assert "3 lines" in text
     assert "contain bytes that are not text" in text
 
 
-def test_a_hint_for_a_check_without_causes() -> None:
+def test_lost_check_without_a_cause_gets_a_hint() -> None:
     lost = LostCheck.of(CourseLog("read", []), CHECK)
     assert hint_for(lost) == (
         "Look at the lines about the key of this step from its operation to the next one: three "

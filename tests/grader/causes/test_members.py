@@ -15,25 +15,29 @@ from .conftest import (
 )
 
 
-def test_a_log_that_was_reopened(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_log_without_its_first_lines_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = [line for line in perfect["singlefailure"] if re.search(r"\[(3|[1-9]\d+)\]", line)]
     text = causes(explain("singlefailure", lines)["strict.single.join"])
     assert "The log begins at tick 3 (line 1), without the APP lines of the start" in text
 
 
-def test_another_number_of_peers(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_wrong_number_of_peers_is_diagnosed(perfect: dict[str, Lines], explain: Explain) -> None:
     lines = [line for line in perfect["singlefailure"] if "10.0.0.0:0" not in line]
     text = causes(explain("singlefailure", lines)["single.join"])
     assert text.startswith("The log is of 9 peers; the course's grader expects 10")
 
 
-def test_no_peer_logs_joins(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_log_without_joins_is_diagnosed(perfect: dict[str, Lines], explain: Explain) -> None:
     checks = explain("singlefailure", without(perfect["singlefailure"], "joined"))
     for name in "single.join", "strict.single.join":
         assert causes(checks[name]).startswith("No peer ever logged that another joined")
 
 
-def test_a_peer_that_never_adds_others(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_peer_that_never_adds_members_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = without(perfect["singlefailure"], "joined", " 4.0.0.0:0 [")
     check = explain("singlefailure", lines)["single.join"]
     assert check.explanation is not None
@@ -52,7 +56,9 @@ def test_a_peer_that_never_adds_others(perfect: dict[str, Lines], explain: Expla
     )
 
 
-def test_only_the_introducer_adds_others(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_joins_logged_only_by_the_introducer_are_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = [
         line
         for line in perfect["singlefailure"]
@@ -62,7 +68,9 @@ def test_only_the_introducer_adds_others(perfect: dict[str, Lines], explain: Exp
     assert text.startswith("Only the introducer, peer 1, logged that other peers joined")
 
 
-def test_missing_pairs_are_named(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_missing_joins_are_listed_by_pair_of_peers(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = without(perfect["singlefailure"], " 4.0.0.0:0 [", "Node 7.0.0.0:0 joined")
     lines = without(lines, " 5.0.0.0:0 [", "Node 7.0.0.0:0 joined")
     text = causes(explain("singlefailure", lines)["single.join"])
@@ -72,14 +80,18 @@ def test_missing_pairs_are_named(perfect: dict[str, Lines], explain: Explain) ->
     )
 
 
-def test_an_added_address_that_no_peer_has(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_join_of_an_unknown_address_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = [*perfect["singlefailure"], member_line(3, 50, 0, "joined")]
     text = causes(explain("singlefailure", lines)["single.join"])
     assert "Peer 3 added an address that no peer has" in text
     assert f"(line {len(lines)})" in text
 
 
-def test_debug_output_that_the_grader_counts(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_debug_output_counted_as_a_removal_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = [*perfect["singlefailure"], " 3.0.0.0:0 [300] stale entry removed"]
     lines = [*without(lines, " 3.0.0.0:0 [", "Node 5.0.0.0:0 joined"), " 3.0.0.0:0 [20] 5 joined"]
     checks = explain("singlefailure", lines)
@@ -89,12 +101,12 @@ def test_debug_output_that_the_grader_counts(perfect: dict[str, Lines], explain:
     assert checks["single.accuracy"].tick == 300
 
 
-def test_no_failure_in_the_log(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_log_without_a_failure_is_diagnosed(perfect: dict[str, Lines], explain: Explain) -> None:
     checks = explain("singlefailure", without(perfect["singlefailure"], "Node failed"))
     assert causes(checks["single.completeness"]).startswith("No peer failed in this run")
 
 
-def test_two_failures_where_the_grader_expects_one(
+def test_two_failures_in_a_single_failure_scenario_are_diagnosed(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = perfect["singlefailure"]
@@ -103,13 +115,13 @@ def test_two_failures_where_the_grader_expects_one(
     assert "2 peers failed" in text
 
 
-def test_no_peer_removes_another_one(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_log_without_removals_is_diagnosed(perfect: dict[str, Lines], explain: Explain) -> None:
     checks = explain("multifailure", without(perfect["multifailure"], "removed"))
     for name in "multi.completeness", "multi.accuracy", "strict.multi.completeness":
         assert "No peer logged a removal in the" in causes(checks[name])
 
 
-def test_a_survivor_that_does_not_remove_the_failed_peer(
+def test_survivor_that_never_removes_the_failed_peer_is_diagnosed(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = perfect["singlefailure"]
@@ -125,7 +137,9 @@ def test_a_survivor_that_does_not_remove_the_failed_peer(
     assert f"Peer {unaware} had never logged that it joined" in text
 
 
-def test_a_removal_before_the_failure(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_removal_before_the_failure_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = perfect["singlefailure"]
     [victim], early = failed(lines), survivors(lines)[0]
     at = next(i for i, line in enumerate(lines) if "Node failed" in line)
@@ -143,7 +157,7 @@ def test_a_removal_before_the_failure(perfect: dict[str, Lines], explain: Explai
         ([(i, k) for i in range(9) for k in range(9) if i != k], "Most peers remove each other"),
     ],
 )
-def test_false_removals_and_their_pattern(
+def test_false_removals_are_diagnosed_with_their_pattern(
     pairs: list[tuple[int, int]], words: str, perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = perfect["singlefailure"]
@@ -159,26 +173,30 @@ def test_false_removals_and_their_pattern(
         assert checks[name].tick == 150
 
 
-def test_a_failed_peer_that_is_added_again(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_failed_peer_that_is_added_again_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = perfect["singlefailure"]
-    [victim], one = failed(lines), survivors(lines)[0]
-    back = [member_line(one, 150, victim, "joined"), member_line(one, 170, victim, "removed")]
+    [victim], peer = failed(lines), survivors(lines)[0]
+    back = [member_line(peer, 150, victim, "joined"), member_line(peer, 170, victim, "removed")]
     text = causes(explain("singlefailure", [*lines, *back])["strict.single.once"])
-    assert f"Peer {one} removed the failed peer {victim} at tick" in text
+    assert f"Peer {peer} removed the failed peer {victim} at tick" in text
     assert "added it again at tick 150" in text
     assert "other peers still gossip the failed peer's entry" in text
-    assert f"Peer {one} removed peer {victim} more than once" in text
+    assert f"Peer {peer} removed peer {victim} more than once" in text
 
 
-def test_a_late_removal(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_late_removal_is_diagnosed_with_its_delay(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = perfect["singlefailure"]
-    [victim], one = failed(lines), survivors(lines)[0]
+    [victim], peer = failed(lines), survivors(lines)[0]
     lines = [
-        *without(lines, f" {one}.0.0.0:0 [", "removed"),
-        member_line(one, 600, victim, "removed"),
+        *without(lines, f" {peer}.0.0.0:0 [", "removed"),
+        member_line(peer, 600, victim, "removed"),
     ]
     text = causes(explain("singlefailure", lines)["strict.single.latency"])
-    assert f"Peer {one} removed peer {victim} only 500 ticks after its failure" in text
+    assert f"Peer {peer} removed peer {victim} only 500 ticks after its failure" in text
 
 
 def test_a_missing_removal_costs_points_for_all_failed_peers(
@@ -192,7 +210,9 @@ def test_a_missing_removal_costs_points_for_all_failed_peers(
     assert f"peer {victim} by 4" in text
 
 
-def test_a_failed_peer_that_logs_lines(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_failed_peer_that_keeps_logging_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = perfect["singlefailure"]
     [victim] = failed(lines)
     lines = [*lines, member_line(victim, 130, survivors(lines)[0], "joined")]

@@ -60,7 +60,7 @@ def first(pattern: str, *new: Edit) -> Edit:
 
     def edit(lines: Lines) -> Lines:
         at = next(i for i, line in enumerate(lines) if re.search(pattern, line))
-        return [*lines[:at], *(one([lines[at]])[0] for one in new), *lines[at + 1 :]]
+        return [*lines[:at], *(change([lines[at]])[0] for change in new), *lines[at + 1 :]]
 
     return edit
 
@@ -70,7 +70,9 @@ def by_outsider(pattern: str, *new: Edit, keeps: bool = False) -> Edit:
 
     def edit(lines: Lines) -> Lines:
         moved = replace(r"^ \d+", f" {outsiders('read', lines)[0]}")
-        return first(pattern, *[list] * keeps, *[both(moved, one) for one in new or [list]])(lines)
+        return first(pattern, *[list] * keeps, *[both(moved, change) for change in new or [list]])(
+            lines
+        )
 
     return edit
 
@@ -96,8 +98,10 @@ def copy_to_a_holder(test: str) -> Edit:
 
 
 def one_replica_twice(lines: Lines) -> Lines:
-    one, other, _ = (line for line in lines if "server: create" in line and "transID=1," in line)
-    return changed(lines, other, one)
+    first_line, other, _ = (
+        line for line in lines if "server: create" in line and "transID=1," in line
+    )
+    return changed(lines, other, first_line)
 
 
 def reply_with_another_key(lines: Lines) -> Lines:
@@ -107,8 +111,8 @@ def reply_with_another_key(lines: Lines) -> Lines:
 
 
 def remove_a_replica(lines: Lines) -> Lines:
-    one, other = peers_logging(lines, 276, "server")[:2]
-    return [*drop(rf"^ {other}\..*\[276\]")(lines), member_line(one, 250, other, "removed")]
+    peer, other = peers_logging(lines, 276, "server")[:2]
+    return [*drop(rf"^ {other}\..*\[276\]")(lines), member_line(peer, 250, other, "removed")]
 
 
 def reply_after_failure(lines: Lines) -> Lines:
@@ -233,7 +237,7 @@ CPP_NAMES = re.compile(
 )
 
 
-def test_each_detector_has_an_id_of_its_own_and_an_input() -> None:
+def test_each_detector_has_a_unique_id_and_a_test_input() -> None:
     assert sorted(map(id_of, DETECTORS)) == sorted({*IN_LOGS, *LIVE})
 
 
@@ -249,26 +253,32 @@ def test_no_detector_is_missing_in_the_registry() -> None:
     assert {function.__name__ for function in written - DETECTORS} == {"misread_lines"}
 
 
-def test_each_defect_has_an_id_and_a_title_of_its_own() -> None:
-    known = [one for one in vars(defects).values() if isinstance(one, defects.Defect)]
-    assert len({one.id for one in known}) == len({one.title for one in known}) == len(known)
+def test_each_defect_has_a_unique_id_and_title() -> None:
+    known = [defect for defect in vars(defects).values() if isinstance(defect, defects.Defect)]
+    assert (
+        len({defect.id for defect in known})
+        == len({defect.title for defect in known})
+        == len(known)
+    )
 
 
 @pytest.mark.parametrize("detector", IN_LOGS)
-def test_its_input_triggers_it_in_words_that_fit_a_node(detector, perfect, scenarios) -> None:
+def test_detector_fires_on_its_input_and_marks_reasons_that_are_specific_to_cpp(
+    detector, perfect, scenarios
+) -> None:
     name, edit = IN_LOGS[detector]
     log = CourseLog(name, read_log("\n".join(edit(perfect[name]))))
     checks = [*grade_official(log, scenarios[name]).checks, *grade_strict(log).checks]
     lost = [LostCheck.of(log, check, wording.OF_A_NODE) for check in checks if not check.passed]
-    found = [one for check in lost for one in explain._find_causes(check, None)]
-    assert detector in {one.detector for one in found}
-    reasons = {reason for one in found for reason in one.cause.reasons}
-    assert {one for one in reasons if CPP_NAMES.search(one)} == {
-        one for one in reasons if isinstance(one, wording.OfCpp)
+    found = [loss for check in lost for loss in explain._find_causes(check, None)]
+    assert detector in {loss.detector for loss in found}
+    reasons = {reason for loss in found for reason in loss.cause.reasons}
+    assert {reason for reason in reasons if CPP_NAMES.search(reason)} == {
+        reason for reason in reasons if isinstance(reason, wording.OfCpp)
     }
 
 
 @pytest.mark.parametrize("name", COURSE_SCENARIOS)
-def test_no_detector_speaks_about_a_sound_log(name, perfect, scenarios) -> None:
+def test_no_detector_fires_on_a_correct_log(name, perfect, scenarios) -> None:
     log = CourseLog(name, read_log("\n".join(perfect[name])))
     assert found_in_any_check(log, scenarios[name]) == set()

@@ -19,11 +19,11 @@ from .conftest import (
 
 
 @pytest.mark.parametrize("name", STEP_TESTS)
-def test_success_before_two_replicas_answered(
+def test_success_before_two_replicas_answered_is_diagnosed(
     name: str, perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines, end = perfect[name], 150 + RESULT_TICKS[name]
-    one = peers_logging(lines, end - 1, "server")[0]
+    replica = peers_logging(lines, end - 1, "server")[0]
     rushed = changed(lines, f"[{end}]", "[150]", "coordinator")
     coordinator = peers_logging(lines, end, "coordinator")[0]
     text = causes(explain(name, rushed)[f"strict.{name}.coordinator"])
@@ -32,10 +32,10 @@ def test_success_before_two_replicas_answered(
     lone = [
         line
         for line in lines
-        if not (f"[{end - 1}]" in line and "server" in line and not line.startswith(f" {one}."))
+        if not (f"[{end - 1}]" in line and "server" in line and not line.startswith(f" {replica}."))
     ]
     checks = explain(name, lone)
-    assert f"(peer {one} had)" in causes(checks[f"strict.{name}.coordinator"])
+    assert f"(peer {replica} had)" in causes(checks[f"strict.{name}.coordinator"])
     check = checks[f"{name}.1"]  # which lacks the replicas' lines, whenever the coordinator logs
     assert "are alive, but never logged an answer" in causes(check)
     assert check.explanation is not None
@@ -45,7 +45,7 @@ def test_success_before_two_replicas_answered(
 
 
 @pytest.mark.parametrize("name", STEP_TESTS)
-def test_a_coordinator_without_a_result(
+def test_coordinator_that_logs_no_result_is_diagnosed(
     name: str, perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = without(perfect[name], "coordinator", f"{name} ")
@@ -59,7 +59,7 @@ def test_a_coordinator_without_a_result(
 
 
 @pytest.mark.parametrize("name", STEP_TESTS)
-def test_success_in_the_step_that_must_fail(
+def test_success_in_the_step_that_must_fail_is_diagnosed(
     name: str, perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = changed(perfect[name], f"{name} fail", f"{name} success", "[235]")
@@ -70,7 +70,7 @@ def test_success_in_the_step_that_must_fail(
 
 
 @pytest.mark.parametrize("name", STEP_TESTS)
-def test_a_fail_that_comes_too_late_for_the_grader(
+def test_fail_logged_too_late_for_the_grader_is_diagnosed(
     name: str, perfect: dict[str, Lines], explain: Explain
 ) -> None:
     checks = explain(name, changed(perfect[name], "[235]", "[275]", "coordinator"))
@@ -80,12 +80,14 @@ def test_a_fail_that_comes_too_late_for_the_grader(
     assert "counts only ticks 225 to 274. The cause is uncertain: the timeout is too long" in text
 
 
-def test_a_slow_answer(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_slow_answer_loses_only_the_check_of_the_next_step(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     checks = explain("read", changed(perfect["read"], "[277]", "[285]", "coordinator"))
     assert list(checks) == ["read.4"]  # with four lines of its own, one more is too many
 
 
-def test_a_replica_that_logs_a_fail_in_the_step_that_must_fail(
+def test_extra_fail_of_a_replica_in_the_step_that_must_fail_is_diagnosed(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = perfect["read"]
@@ -99,7 +101,7 @@ def test_a_replica_that_logs_a_fail_in_the_step_that_must_fail(
     assert "exactly one fail line" in causes(checks["read.3.1"])
 
 
-def test_a_repair_that_is_too_fast_for_the_grader(
+def test_repair_too_fast_for_the_grader_is_diagnosed(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = perfect["read"]
@@ -110,7 +112,9 @@ def test_a_repair_that_is_too_fast_for_the_grader(
     assert "Three replicas answered step 2" in causes(checks["read.2"])
 
 
-def test_a_value_with_additions_of_the_store(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_value_with_appended_store_metadata_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = [f"{line}:101:0" if "read success" in line else line for line in perfect["read"]]
     checks = explain("read", lines)
     assert list(checks) == ["strict.read.value"]
@@ -119,7 +123,9 @@ def test_a_value_with_additions_of_the_store(perfect: dict[str, Lines], explain:
     assert "The same goes for 3 more operations" in text
 
 
-def test_missing_and_old_values(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_missing_and_stale_values_are_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = [re.sub(r"value=.*", "value=", x) if "[152]" in x else x for x in perfect["read"]]
     text = causes(explain("read", lines)["strict.read.value"])
     assert "logged the value ''" in text
@@ -133,7 +139,9 @@ def test_missing_and_old_values(perfect: dict[str, Lines], explain: Explain) -> 
 
 
 @pytest.mark.parametrize("name", STEP_TESTS)
-def test_replicas_without_the_key(name: str, perfect: dict[str, Lines], explain: Explain) -> None:
+def test_replicas_without_the_key_are_diagnosed(
+    name: str, perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines, end = perfect[name], 275 + RESULT_TICKS[name]
     for peer in peers_logging(lines, end - 1, "server")[:2]:
         at = f"[{end - 1}]", f" {peer}.0.0.0:0"
@@ -145,7 +153,9 @@ def test_replicas_without_the_key(name: str, perfect: dict[str, Lines], explain:
     assert causes(checks[f"strict.{name}.repair"]) == text
 
 
-def test_a_ring_with_a_failed_peer(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_ring_that_still_contains_a_failed_peer_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = perfect["read"]
     [holder] = set(peers_logging(lines, 225, "Node failed")) & set(
         peers_logging(lines, 151, "server")
@@ -157,17 +167,19 @@ def test_a_ring_with_a_failed_peer(perfect: dict[str, Lines], explain: Explain) 
     assert f"peer {unaware}, had not logged the removal of peer {holder}" in text
 
 
-def test_different_rings(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_rings_that_differ_after_a_false_removal_are_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = perfect["read"]
-    one, other = peers_logging(lines, 276, "server")[:2]
+    replica, other = peers_logging(lines, 276, "server")[:2]
     where = next(i for i, line in enumerate(lines) if "[275]" in line)
-    false = f" {one}.0.0.0:0 [250] Node {other}.0.0.0:0 removed at time 250"
+    false = f" {replica}.0.0.0:0 [250] Node {other}.0.0.0:0 removed at time 250"
     lines = without([*lines[:where], false, *lines[where:]], "[276]", f" {other}.0.0.0:0")
     text = causes(explain("read", lines)["strict.read.repair"])
-    assert f"peer {one} had removed peer {other}, which had not failed" in text
+    assert f"peer {replica} had removed peer {other}, which had not failed" in text
 
 
-def test_server_lines_with_the_coordinators_address(
+def test_server_lines_with_the_coordinators_address_are_diagnosed(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     pattern = re.compile(r"^ \S+(.*server: create success.*transID=(\d+),)")
@@ -186,7 +198,9 @@ def test_server_lines_with_the_coordinators_address(
         assert check.explanation.more > 200
 
 
-def test_success_for_the_invalid_key(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_wrong_or_missing_answers_for_the_invalid_key_are_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     accepting = changed(perfect["read"], "read fail", "read success", "invalidKey", "coordinator")
     checks = explain("read", accepting)
     assert "counted as positive ones" in causes(checks["strict.read.invalid"])
@@ -199,7 +213,9 @@ def test_success_for_the_invalid_key(perfect: dict[str, Lines], explain: Explain
     assert "No replica logged a fail for the delete of invalidKey" in text
 
 
-def test_a_replica_that_does_not_answer(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_replica_that_does_not_answer_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = perfect["delete"]
     first = next(line for line in lines if "server: delete success" in line)
     peer, key = int(first.split(".")[0]), first.split("key=")[1]
@@ -211,7 +227,7 @@ def test_a_replica_that_does_not_answer(perfect: dict[str, Lines], explain: Expl
         )
 
 
-def test_repeated_answers(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_repeated_answers_are_diagnosed(perfect: dict[str, Lines], explain: Explain) -> None:
     lines = perfect["read"]
     double = next(line for line in lines if "[152] coordinator" in line)
     text = causes(explain("read", [*lines, double])["strict.read.coordinator"])
@@ -219,13 +235,15 @@ def test_repeated_answers(perfect: dict[str, Lines], explain: Explain) -> None:
     assert "as coordinator" in text
 
 
-def test_an_operation_without_any_answer(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_operation_without_any_answer_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = without(without(perfect["read"], "[151]"), "[152]")
     text = causes(explain("read", lines)["read.1"])
     assert "Neither a replica nor the coordinator, peer" in text
 
 
-def test_a_fail_although_a_quorum_had_succeeded(
+def test_fail_despite_a_successful_quorum_is_diagnosed(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = changed(perfect["read"], "read success", "read fail", "[152]", "coordinator")
@@ -236,7 +254,9 @@ def test_a_fail_although_a_quorum_had_succeeded(
         assert "or are sent or counted as negative" in causes(checks[name])
 
 
-def test_another_peer_logs_as_coordinator(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_wrong_peer_logging_as_coordinator_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     [right] = peers_logging(perfect["read"], 152, "coordinator")
     other = next(peer for peer in outsiders("read", perfect["read"]) if peer != right)
     lines = changed(perfect["read"], f" {right}.0.0.0:0", f" {other}.0.0.0:0", "[152]")
@@ -244,7 +264,9 @@ def test_another_peer_logs_as_coordinator(perfect: dict[str, Lines], explain: Ex
     assert f"to peer {right}, but peer {other} logged as its coordinator" in text
 
 
-def test_an_answer_of_a_failed_replica(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_answer_from_a_failed_replica_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = perfect["read"]
     [dead] = peers_logging(lines, 175, "Node failed")
     alive = peers_logging(lines, 276, "server")[0]
@@ -254,7 +276,9 @@ def test_an_answer_of_a_failed_replica(perfect: dict[str, Lines], explain: Expla
     assert "after it had failed: 'server: read success" in text
 
 
-def test_a_copy_that_is_lost_again(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_replica_that_loses_a_stored_copy_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = perfect["read"]
     keeper = peers_logging(lines, 226, "server")[0]
     lines = changed(lines, "read success", "read fail", "[276]", f" {keeper}.0.0.0:0")
@@ -262,7 +286,9 @@ def test_a_copy_that_is_lost_again(perfect: dict[str, Lines], explain: Explain) 
     assert f"Peer {keeper} had stored it, so it was lost again" in text
 
 
-def test_a_key_that_is_read_from_other_peers(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_read_from_a_peer_that_is_not_a_replica_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = perfect["read"]
     holder, other = peers_logging(lines, 151, "server")[0], outsiders("read", lines)[0]
     moved = changed(lines, f" {holder}.0.0.0:0", f" {other}.0.0.0:0", "[151]")
@@ -273,12 +299,14 @@ def test_a_key_that_is_read_from_other_peers(perfect: dict[str, Lines], explain:
     assert "clientRead chooses its replicas in another way than clientCreate" in text
 
 
-def test_more_replicas_than_copies(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_create_answered_by_four_replicas_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = perfect["create"]
-    one = next(line for line in lines if "server: create success" in line)
-    key = one.split("key=")[1].split(",")[0]
+    create = next(line for line in lines if "server: create success" in line)
+    key = create.split("key=")[1].split(",")[0]
     stored = {x.split()[0] for x in lines if f"key={key}," in x and "server" in x}
     other = next(peer for i in range(1, 11) if (peer := f"{i}.0.0.0:0") not in stored)
-    text = causes(explain("create", [*lines, f" {other} {one.split(' ', 2)[2]}"])["create.1"])
+    text = causes(explain("create", [*lines, f" {other} {create.split(' ', 2)[2]}"])["create.1"])
     assert f"4 different replicas answered the create of {key} at tick 100" in text
     assert "a key has 3" in text

@@ -18,7 +18,7 @@ from .conftest import (
 
 
 @pytest.mark.parametrize("name", STEP_TESTS)
-def test_too_few_operations_of_a_program_that_stops(
+def test_store_program_that_stops_before_all_operations_is_diagnosed(
     name: str, perfect: dict[str, Lines], explain: Explain
 ) -> None:
     at = next(i for i, line in enumerate(perfect[name]) if "[225]" in line)
@@ -32,19 +32,23 @@ def test_too_few_operations_of_a_program_that_stops(
     assert "the grader needs all six" in text
 
 
-def test_the_wrong_scenario(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_log_of_the_wrong_scenario_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     text = causes(explain("read", perfect["update"])["read.1"])
     assert text == "The log has no read operations; it has only create and update operations."
 
 
-def test_results_without_a_client_operation(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_results_without_a_client_operation_are_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     copy = " 3.0.0.0:0 [400] server: create success at time 400, transID=-1, key=abc, value=v"
     for check in explain("create", [*perfect["create"], copy]).values():
         assert "1 line about creates belongs to no create of a client" in causes(check)
         assert check.tick == 400
 
 
-def test_copies_that_are_not_needed(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_redundant_copies_are_diagnosed(perfect: dict[str, Lines], explain: Explain) -> None:
     lines, key = perfect["read"], key_of("read", perfect["read"])
     holder = peers_logging(lines, 226, "server")[0]
     where = next(i for i, line in enumerate(lines) if "[225]" in line)
@@ -58,7 +62,9 @@ def test_copies_that_are_not_needed(perfect: dict[str, Lines], explain: Explain)
     assert f"first by peer {holder} at tick 200" in text
 
 
-def test_stabilisation_copies_an_old_value(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_stabilisation_that_copies_a_stale_value_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines, key = perfect["update"], key_of("update", perfect["update"])
     old = next(x for x in lines if f"KEY: {key} " in x).split()[7]
     where = next(i for i, line in enumerate(lines) if "[225]" in line)
@@ -70,14 +76,18 @@ def test_stabilisation_copies_an_old_value(perfect: dict[str, Lines], explain: E
     assert "stabilisation copies an old value" in text
 
 
-def test_keys_that_were_never_stored(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_key_that_was_never_stored_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = without(perfect["read"], "create success")
     text = causes(explain("read", lines)["strict.read.replicas"])
     assert f"No replica ever logged that it stored key {key_of('read', lines)}" in text
 
 
 @pytest.mark.slow
-def test_keys_that_contain_a_tick(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_key_that_the_grader_mistakes_for_a_tick_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     lines = perfect["read"]
     checks = explain("read", [x.replace(key_of("read", lines), "a150b") for x in lines])
     assert "strict.read.value" not in checks
@@ -86,7 +96,9 @@ def test_keys_that_contain_a_tick(perfect: dict[str, Lines], explain: Explain) -
     assert "Run the test again" in text
 
 
-def test_ticks_of_different_lengths(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_ticks_that_the_grader_sorts_as_text_are_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     def earlier(match: re.Match[str]) -> str:
         return f"{match[1]}{max(0, int(match[2]) - 60)}"
 
@@ -98,7 +110,9 @@ def test_ticks_of_different_lengths(perfect: dict[str, Lines], explain: Explain)
     assert "90, 115, 165, 215, 225 and 225 becomes 115, 165, 215, 225, 225 and 90" in text
 
 
-def test_debug_output_that_the_grader_counts(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_debug_output_counted_as_a_create_is_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     remark = " 1.0.0.0:0 [600] DEBUG: Create Success rate 100 percent"
     checks = explain("create", [*perfect["create"], remark])
     assert list(checks) == ["create.1"]
@@ -106,7 +120,7 @@ def test_debug_output_that_the_grader_counts(perfect: dict[str, Lines], explain:
     assert "1 line with the words 'create success' is no record" in text
 
 
-def test_too_many_operations(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_too_many_operations_are_diagnosed(perfect: dict[str, Lines], explain: Explain) -> None:
     lines = perfect["read"]
     more = next(line for line in lines if "[150] READ" in line).replace("150", "140")
     where = next(i for i, line in enumerate(lines) if "[150]" in line)
@@ -114,7 +128,9 @@ def test_too_many_operations(perfect: dict[str, Lines], explain: Explain) -> Non
     assert "counts 7 lines as read operations and expects six" in text
 
 
-def test_creates_with_the_coordinators_address(perfect: dict[str, Lines], explain: Explain) -> None:
+def test_creates_logged_with_the_coordinators_address_are_diagnosed(
+    perfect: dict[str, Lines], explain: Explain
+) -> None:
     key = key_of("read", perfect["read"])
     coordinator = next(x for x in perfect["read"] if f"KEY: {key}" in x).split()[0]
     pattern = re.compile(rf"^ \S+(.*server: create success.*key={key},)")

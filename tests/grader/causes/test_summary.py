@@ -21,7 +21,7 @@ def graded(name: str) -> GradedLogSet:
 
 
 def official(checks: dict[str, Check]) -> list[ToMend]:
-    return what_to_mend(one for one in checks.values() if not one.id.startswith("strict."))
+    return what_to_mend(check for check in checks.values() if not check.id.startswith("strict."))
 
 
 def lost(name: str, points: int, *found: Cause) -> Check:
@@ -30,53 +30,55 @@ def lost(name: str, points: int, *found: Cause) -> Check:
     )
 
 
-def test_refusals_that_count_as_successes_are_no_missing_value() -> None:
-    [one] = graded("refusals-counted").to_mend["official"]
-    assert (one.cause.title, one.points, one.checks) == (
+def test_refusals_counted_as_successes_are_not_diagnosed_as_a_missing_value() -> None:
+    [fix] = graded("refusals-counted").to_mend["official"]
+    assert (fix.cause.title, fix.points, fix.checks) == (
         defects.KEY_MISSING.title,
         10,
         ("read.3.2",),
     )
-    assert "refusals are sent or counted as successes" in one.cause.finding
-    assert "value" not in one.cause.text
-    assert one.cause.line is not None
-    assert (one.scenario, one.cause.line.line) == ("read", 177)
+    assert "refusals are sent or counted as successes" in fix.cause.finding
+    assert "value" not in fix.cause.text
+    assert fix.cause.line is not None
+    assert (fix.scenario, fix.cause.line.line) == ("read", 177)
 
 
 @pytest.mark.parametrize(("name", "line"), [("copies-in-wrong-role", 144), ("copies", 634)])
-def test_copies_of_stabilisation_are_no_open_transaction(name: str, line: int) -> None:
-    [one] = graded(name).to_mend["official"]
-    assert (one.cause.title, one.points) == (defects.COPIES_LOGGED.title, 3)
-    assert len(one.cause.reasons) == 1
-    assert "peer 3 had removed the live peer 7" in one.cause.finding
-    assert one.cause.line is not None
-    assert one.cause.line.line == line
+def test_logged_stabilisation_copies_are_not_diagnosed_as_an_open_transaction(
+    name: str, line: int
+) -> None:
+    [fix] = graded(name).to_mend["official"]
+    assert (fix.cause.title, fix.points) == (defects.COPIES_LOGGED.title, 3)
+    assert len(fix.cause.reasons) == 1
+    assert "peer 3 had removed the live peer 7" in fix.cause.finding
+    assert fix.cause.line is not None
+    assert fix.cause.line.line == line
 
 
-def test_copies_are_uncertain_if_no_ring_has_changed(explain: Explain) -> None:
+def test_cause_of_extra_copies_is_uncertain_if_no_ring_has_changed(explain: Explain) -> None:
     lines = without((LOGS / "copies/create.log").read_text().splitlines(), "removed")
-    [one] = official(explain("create", lines))
-    assert "The cause is uncertain: stabilisation" in one.cause.text
-    assert "or the coordinator sends or logs a finished request again" in one.cause.text
+    [fix] = official(explain("create", lines))
+    assert "The cause is uncertain: stabilisation" in fix.cause.text
+    assert "or the coordinator sends or logs a finished request again" in fix.cause.text
 
 
-def test_a_key_with_only_two_different_replicas(
+def test_key_with_only_two_distinct_replicas_is_diagnosed(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = perfect["read"]
     first, second, _ = (line for line in lines if "server: create" in line and "transID=1," in line)
     lines = changed(lines, second, first)
     refusals = [line for line in lines if "server: read fail" in line]
-    [one] = official(explain("read", [line for line in lines if line not in refusals[1:]]))
-    assert one.checks == ("read.5",)
-    assert "1 key has only 2 different replicas" in one.cause.finding
-    assert "findNodes returns one replica twice" in one.cause.reasons
+    [fix] = official(explain("read", [line for line in lines if line not in refusals[1:]]))
+    assert fix.checks == ("read.5",)
+    assert "1 key has only 2 different replicas" in fix.cause.finding
+    assert "findNodes returns one replica twice" in fix.cause.reasons
 
 
-def test_causes_come_in_the_order_of_mending_whatever_they_cost() -> None:
+def test_causes_are_listed_in_the_order_to_fix_them_regardless_of_points() -> None:
     joins, removals = Cause("Joins", ""), Cause("Removals", "")
     checks = [lost("drop.completeness", 15, removals), lost("single.join", 10, joins)]
-    assert [one.cause for one in what_to_mend(checks)] == [joins, removals]
+    assert [fix.cause for fix in what_to_mend(checks)] == [joins, removals]
     crash = Cause("Crash", "", kind="crash")
     assert what_to_mend([*checks, lost("drop.join", 1, crash)])[0].cause == crash
 
@@ -90,35 +92,35 @@ def test_a_cause_is_listed_once_with_the_points_of_all_its_checks() -> None:
         ToMend(Cause("Often", "First.", ("a", "b")), "read", ("read.2", "update.4"), 15, 9),
         ToMend(rare, "read", ("read.2",), 9, 9),
     ]
-    assert [one.cost for one in what_to_mend(checks)] == [
+    assert [fix.cost for fix in what_to_mend(checks)] == [
         "15 points in read.2 and update.4; 9 of them have another cause too",
         "9 points in read.2; all of them have another cause too",
     ]
 
 
-def test_causes_are_the_same_by_their_id_whatever_their_titles() -> None:
-    one, renamed = Cause("Title", "", id="one"), Cause("New title", "", id="one")
+def test_causes_are_merged_by_id_and_not_by_title() -> None:
+    original, renamed = Cause("Title", "", id="one"), Cause("New title", "", id="one")
     other = Cause("Title", "", id="other")
-    found = what_to_mend([lost("read.1", 1, one), lost("read.2", 2, renamed, other)])
+    found = what_to_mend([lost("read.1", 1, original), lost("read.2", 2, renamed, other)])
     assert [(each.cause.id, each.points) for each in found] == [("one", 3), ("other", 2)]
 
 
 def test_every_lost_point_is_listed_even_without_a_cause() -> None:
     hidden = Check("hidden.a", "", 0, 5, False, "This test is hidden.")
     found = what_to_mend([lost("multi.join", 10), hidden])
-    assert [(one.cause.title, one.scenario, one.points) for one in found] == [
+    assert [(fix.cause.title, fix.scenario, fix.points) for fix in found] == [
         ("The log shows no cause", "multifailure", 10),
         ("Tests without an explanation", "", 5),
     ]
 
 
-def test_the_graders_way_of_counting_is_no_second_cause(
+def test_graders_counting_method_is_not_listed_as_a_second_cause(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = perfect["multifailure"]
     lines = without(lines, f"Node {failed(lines)[0]}.0.0.0:0 removed")
-    [one] = official(explain("multifailure", lines))
-    assert (one.cause.title, one.points, one.shared) == (defects.NOT_REMOVED.title, 10, 0)
+    [fix] = official(explain("multifailure", lines))
+    assert (fix.cause.title, fix.points, fix.shared) == (defects.NOT_REMOVED.title, 10, 0)
 
 
 def test_lines_that_the_grader_does_not_count_are_not_blamed(
@@ -126,8 +128,8 @@ def test_lines_that_the_grader_does_not_count_are_not_blamed(
 ) -> None:
     lines = without(perfect["read"], "[235]")
     reply = next(line for line in lines if "[226] server" in line)
-    [one] = official(explain("read", [*lines, reply]))
-    assert one.cause.title == defects.NO_FAIL.title
+    [fix] = official(explain("read", [*lines, reply]))
+    assert fix.cause.title == defects.NO_FAIL.title
 
 
 def test_a_fail_with_a_remark_in_its_key_is_not_blamed_for_missing_successes(
@@ -138,11 +140,11 @@ def test_a_fail_with_a_remark_in_its_key_is_not_blamed_for_missing_successes(
         lines = changed(lines, "success", "fail", reply)
     [result] = (line for line in lines if "[287] coordinator: read success" in line)
     timeout = f"{result.replace('success', 'fail').partition(key)[0]}{key} TIMEOUT"
-    [one] = official(explain("read", changed(lines, result, timeout)))
-    assert (one.cause.title, one.checks) == (defects.KEY_MISSING.title, ("read.4",))
+    [fix] = official(explain("read", changed(lines, result, timeout)))
+    assert (fix.cause.title, fix.checks) == (defects.KEY_MISSING.title, ("read.4",))
 
 
-def test_a_coordinator_that_logs_its_own_reply_as_a_result_is_no_missing_replica(
+def test_own_reply_logged_as_a_result_is_not_diagnosed_as_a_missing_replica(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = perfect["read"]
@@ -150,93 +152,93 @@ def test_a_coordinator_that_logs_its_own_reply_as_a_result_is_no_missing_replica
         own = f" {operation[0]} [", f"key={operation[5]},"
         lines = changed(lines, "server: create", "coordinator: create", *own)
     first = next(line for line in lines if "[151] server" in line)
-    [one] = official(explain("read", without(without(lines, first), "[235]")))
-    assert (one.cause.title, one.checks) == (defects.NO_FAIL.title, ("read.3.1",))
+    [fix] = official(explain("read", without(without(lines, first), "[235]")))
+    assert (fix.cause.title, fix.checks) == (defects.NO_FAIL.title, ("read.3.1",))
 
 
 def test_replicas_that_log_nothing_are_not_blamed_for_a_missing_timeout(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = without(without(perfect["read"], "server: read"), "[235]")
-    found = {one.cause.title: one.checks for one in official(explain("read", lines))}
+    found = {fix.cause.title: fix.checks for fix in official(explain("read", lines))}
     assert found[defects.NO_FAIL.title] == ("read.3.1",)
     assert "read.3.1" not in found["Replicas do not log reads"]
 
 
-def test_steps_in_other_words_are_no_debug_output(
+def test_reworded_operation_lines_are_diagnosed_as_a_changed_driver(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = changed(perfect["read"], "READ OPERATION", "test3 READ OPERATION", "[225]")
-    [one] = official(explain("read", lines))
-    assert one.cause.reasons == (
+    [fix] = official(explain("read", lines))
+    assert fix.cause.reasons == (
         "the driver was changed; run it with the original Application.cpp",
     )
 
 
-def test_success_after_three_refusals_may_be_a_counter_that_does_not_start_at_zero(
+def test_success_after_three_refusals_suggests_an_uninitialised_counter(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = changed(perfect["delete"], "coordinator: delete fail", "coordinator: delete success")
-    [one] = official(explain("delete", lines))
-    assert one.cause.reasons == (wording.NEGATIVE_COUNTED, wording.BAD_COUNTER)
+    [fix] = official(explain("delete", lines))
+    assert fix.cause.reasons == (wording.NEGATIVE_COUNTED, wording.BAD_COUNTER)
 
 
-def test_joins_after_the_operations_are_no_members_for_them(
+def test_joins_after_the_operations_do_not_count_as_working_membership(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = without(without(perfect["create"], "joined"), "create success")
-    [one] = official(explain("create", [*lines, member_line(1, 500, 2, "joined")]))
-    assert "Application.cpp was changed, and does not run it" in one.cause.reasons
+    [fix] = official(explain("create", [*lines, member_line(1, 500, 2, "joined")]))
+    assert "Application.cpp was changed, and does not run it" in fix.cause.reasons
 
 
-def test_repeated_results_without_the_value_are_no_lines_too_many(
+def test_repeated_results_without_a_value_are_diagnosed_only_as_a_wrong_value(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     [result] = (line for line in perfect["read"] if "[177] coordinator" in line)
     empty = [
         result.rpartition("value=")[0].replace("177", f"{tick}") + "value=" for tick in (177, 178)
     ]
-    [one] = official(explain("read", [*without(perfect["read"], result), *empty]))
-    assert (one.cause.title, one.checks) == (defects.WRONG_VALUE.title, ("read.2",))
+    [fix] = official(explain("read", [*without(perfect["read"], result), *empty]))
+    assert (fix.cause.title, fix.checks) == (defects.WRONG_VALUE.title, ("read.2",))
 
 
-def test_a_reply_with_the_key_of_another_message(
+def test_reply_with_the_key_of_another_message_suggests_raw_message_bytes(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     replies = [line for line in perfect["delete"] if "server: delete success" in line]
     key = replies[0].partition("key=")[2]
     other = next(line for line in replies if key not in line).partition("key=")[2]
-    [one] = official(explain("delete", changed(perfect["delete"], key, other, replies[0])))
-    assert wording.RAW_MESSAGE in one.cause.reasons
+    [fix] = official(explain("delete", changed(perfect["delete"], key, other, replies[0])))
+    assert wording.RAW_MESSAGE in fix.cause.reasons
 
 
-def test_a_late_result_is_the_cause_in_the_next_step(
+def test_late_result_is_blamed_for_the_points_lost_in_the_next_step(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
-    [one] = official(explain("read", changed(perfect["read"], "[277]", "[285]", "coordinator")))
-    assert (one.cause.title, one.checks) == ("Coordinators answer late", ("read.4",))
+    [fix] = official(explain("read", changed(perfect["read"], "[277]", "[285]", "coordinator")))
+    assert (fix.cause.title, fix.checks) == ("Coordinators answer late", ("read.4",))
 
 
-def test_a_crash_is_blamed_only_for_points_that_it_can_have_cost(
+def test_crash_is_blamed_only_for_checks_that_the_cut_off_log_could_lose(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     def titles(lines: Lines) -> dict[str, list[str]]:
         checks = explain("singlefailure", lines)
-        crashed = {name: with_crash(one, "SIGSEGV", "Line 7.") for name, one in checks.items()}
-        return {one.cause.title: [*one.checks] for one in official(crashed)}
+        crashed = {name: with_crash(check, "SIGSEGV", "Line 7.") for name, check in checks.items()}
+        return {fix.cause.title: [*fix.checks] for fix in official(crashed)}
 
     lines = perfect["singlefailure"]
-    one, other, *_ = survivors(lines)
-    complete = [*lines, member_line(one, 600, other, "removed")]
+    peer, other, *_ = survivors(lines)
+    complete = [*lines, member_line(peer, 600, other, "removed")]
     assert titles(complete) == {defects.LIVE_REMOVED.title: ["single.accuracy"]}
-    cut_off = without(without(without(lines, "removed"), "@@"), f" {one}.0.0.0:0 [", "joined")
+    cut_off = without(without(without(lines, "removed"), "@@"), f" {peer}.0.0.0:0 [", "joined")
     assert titles(cut_off) == {
         defects.CRASHES.title: ["single.completeness", "single.accuracy"],
         defects.JOINS_MISSING.title: ["single.join"],
     }
 
 
-def test_a_students_page_begins_with_what_to_mend() -> None:
+def test_student_page_begins_with_the_list_of_fixes() -> None:
     write_html([graded("refusals-counted")], out := StringIO())
     start, _, checks = out.getvalue().partition("<body>")[2].partition("Check by check")
     assert "read.1" in checks

@@ -38,7 +38,7 @@ def grade(
     *folders: Path, options: BatchOptions = OPTIONS, jobs: int = 1
 ) -> dict[str, ProgramGrade]:
     batch = Batch(find_submissions(folders, options.skeleton), options, jobs, wait=lambda _: None)
-    grades = {one.name: one for one in batch.grades()}
+    grades = {result.name: result for result in batch.grades()}
     assert not batch.base.exists()
     return grades
 
@@ -54,8 +54,8 @@ def test_a_perfect_program_has_full_marks_in_all_runs(
     [found] = grade(submission("ann", source=source)).values()
     assert (found.kind, found.built, found.passed, found.verdict) == (kind, True, True, "pass")
     assert (found.totals, found.max) == ((90, 90), 90)
-    assert [one.ended for one in found.scenarios] == [{"exit code 0": 2}] * scenarios
-    assert {one.distinct_logs for one in found.scenarios} == {1}
+    assert [scenario.ended for scenario in found.scenarios] == [{"exit code 0": 2}] * scenarios
+    assert {scenario.distinct_logs for scenario in found.scenarios} == {1}
     assert "network" in found.protections
 
 
@@ -69,7 +69,7 @@ def test_disruptive_programs_do_not_stop_the_batch(
     grades = grade(tmp_path / "class", options=OPTIONS._replace(runs=1), jobs=3)
     assert list(grades) == sorted([*DISRUPTIVE, "compiles-not"])
     assert not grades.pop("compiles-not").built
-    points = {name: one.total.median for name, one in grades.items()}
+    points = {name: result.total.median for name, result in grades.items()}
     assert points == {name: points for name, (_, points) in DISRUPTIVE.items()}
     assert ended(grades["flood"]) == {"stopped: output"}
 
@@ -80,16 +80,18 @@ def test_endless_programs_are_stopped(submission: MakeSubmission, tmp_path: Path
         submission(name, script)
     options = OPTIONS._replace(runs=1, limits=LIMITS._replace(wall=0.3))
     grades = grade(tmp_path / "class", options=options, jobs=2)
-    assert [one.total.max for one in grades.values()] == [0, 0]
+    assert [result.total.max for result in grades.values()] == [0, 0]
     assert ended(grades["hang"]) == {"stopped: time"}
 
 
 def ended(grade: ProgramGrade) -> set[str]:
-    return {how for one in grade.scenarios for how in one.ended}
+    return {how for scenario in grade.scenarios for how in scenario.ended}
 
 
 @pytest.mark.slow
-def test_a_program_that_passes_only_some_runs_is_lucky(submission: MakeSubmission) -> None:
+def test_program_that_passes_only_some_runs_gets_the_verdict_lucky(
+    submission: MakeSubmission,
+) -> None:
     folder = submission("lucky", 'test ! -s "bad-luck-${1##*/}" || exit 1\n' + PERFECT)
 
     def wait(scenario: str) -> None:
@@ -101,7 +103,7 @@ def test_a_program_that_passes_only_some_runs_is_lucky(submission: MakeSubmissio
     batch = Batch(find_submissions([folder], None), OPTIONS._replace(runs=4), 1, wait=wait)
     [found] = batch.grades()
     assert found.verdict == "lucky", found.reason
-    assert {check.verdict for one in found.scenarios for check in one.checks} == {"lucky"}
+    assert {check.verdict for scenario in found.scenarios for check in scenario.checks} == {"lucky"}
     assert (found.total.min, found.total.max) == (0, 90)
 
 
@@ -116,13 +118,13 @@ def test_runs_that_cannot_change_the_points_can_be_left_out(
 
 
 @pytest.mark.slow
-def test_remembered_runs_are_kept_only_if_they_decide_the_points(
+def test_cached_runs_are_reused_only_if_they_determine_the_points(
     submission: MakeSubmission, tmp_path: Path
 ) -> None:
     folder = submission("ann")
     options = OPTIONS._replace(runs=3, results=tmp_path, all_runs=False)
     in_turn = [options._replace(counted=count) for count in ("median", "best", "worst", "best")]
-    runs = [len(grade(folder, options=one)["ann"].totals) for one in in_turn]
+    runs = [len(grade(folder, options=variant)["ann"].totals) for variant in in_turn]
     assert runs == [2, 2, 3, 3]
 
 
@@ -132,7 +134,7 @@ def test_a_scenario_is_not_run_again_after_two_stopped_runs(submission: MakeSubm
     [found] = grade(
         submission("ann", f"sleep {ENDLESS_SECONDS}\n"), options=options, jobs=3
     ).values()
-    assert [one.runs for one in found.scenarios] == [2, 2, 2]
+    assert [scenario.runs for scenario in found.scenarios] == [2, 2, 2]
     assert found.totals == (0,) * 5
 
 
@@ -185,7 +187,7 @@ def test_an_exception_in_the_grader_is_raised(
 
 
 @pytest.mark.slow
-def test_closing_the_grades_stops_the_remaining_programs(
+def test_closing_the_grades_iterator_stops_the_remaining_programs(
     submission: MakeSubmission, tmp_path: Path
 ) -> None:
     submission("ann")

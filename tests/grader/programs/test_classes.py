@@ -89,7 +89,7 @@ def packed(chance, platform):
 @pytest.mark.parametrize(
     "seeds", [range(25), pytest.param(range(25, 200), marks=pytest.mark.release)], ids=["25", "200"]
 )
-def test_the_rows_are_exactly_the_students(tmp_path, platform, seeds):
+def test_platform_download_yields_exactly_the_students_who_submitted(tmp_path, platform, seeds):
     for seed in seeds:
         chance = random.Random(seed)
         files, students = packed(chance, platform)
@@ -105,9 +105,9 @@ def test_the_rows_are_exactly_the_students(tmp_path, platform, seeds):
         found = find_class([path], None)
 
         rows = {}
-        for one in found.submissions:
-            who = one.student.id or one.student.name
-            rows[who] = rows.get(who, False) or "MP1Node.cpp" in one.files
+        for submission in found.submissions:
+            who = submission.student.id or submission.student.name
+            rows[who] = rows.get(who, False) or "MP1Node.cpp" in submission.files
         assert rows == students, (seed, [*files])
         assert [*found.inventory.unassigned] == sorted(around + name for name in strays), seed
         expected = {"anonymous": ["Canvas"], "flat Moodle": ["Moodle"], "folders": []}
@@ -141,9 +141,13 @@ def found_in(folder, paths, **options):
     ("Lee_Ann_101_90001_a/ Bob_LATE_102_90002_a/", "Bob Lee_Ann", ""),
     ("a/ann_101_555_mp1/ a/bob_102_556_mp1/ late/cy_103_557_mp1/", "ann bob cy", ""),
 ])  # fmt: skip
-def test_ordinary_folders(tmp_path, paths, students, unassigned):
+def test_plain_folders_are_split_into_students_and_unassigned_files(
+    tmp_path, paths, students, unassigned
+):
     found = found_in(tmp_path, paths)
-    assert [*dict.fromkeys(one.student.name for one in found.submissions)] == students.split()
+    assert [
+        *dict.fromkeys(submission.student.name for submission in found.submissions)
+    ] == students.split()
     assert [*found.inventory.unassigned] == unassigned.split()
 
 
@@ -152,23 +156,23 @@ def skeleton(tmp_path):
     return written(tmp_path / "skeleton", PROGRAM)
 
 
-def test_canvas_has_links_groups_and_late_marks(tmp_path, skeleton):
+def test_canvas_links_groups_and_late_marks_are_recognised(tmp_path, skeleton):
     paths = "adamsann_48_9910021_MP1Node.cpp 3musketeers_LATE_48215_9910031_MP1Node-1.cpp"
     found = found_in(tmp_path, f"{paths} clarkcy_48213_link.html", skeleton=skeleton)
-    assert [(*one.student[:4], *one.files) for one in found.submissions] == [
+    assert [(*submission.student[:4], *submission.files) for submission in found.submissions] == [
         ("3musketeers", "48215", "Canvas", True, "MP1Node.cpp"),
         ("adamsann", "48", "Canvas", False, "MP1Node.cpp"),
         ("clarkcy", "48213", "Canvas", False, "link.html"),
     ]
 
 
-def test_a_comment_on_moodle_is_no_second_submission(tmp_path):
+def test_moodle_comment_is_not_a_second_submission(tmp_path):
     first = "Ann_101_assignsubmission"
     [ann] = found_in(tmp_path, f"{first}_file/mp1/ {first}_onlinetext/onlinetext.html").submissions
     assert "Makefile" in ann.files
 
 
-def test_a_student_with_the_wrong_file_is_told_what_was_found(tmp_path):
+def test_error_for_a_missing_source_file_lists_the_files_found(tmp_path):
     _, bob = found_in(tmp_path, "ann/ bob/report.pdf bob/MP1Node(1).cpp").submissions
     with pytest.raises(IntakeError, match=r"Makefile; found: MP1Node\(1\).cpp and report.pdf$"):
         files_to_build(bob.files, bob.kind, {})
@@ -177,25 +181,25 @@ def test_a_student_with_the_wrong_file_is_told_what_was_found(tmp_path):
 
 
 @pytest.mark.parametrize(("copy", "notes"), [("mp1-regen-data/mp1", 0), ("old", 1)])
-def test_a_copy_of_the_sources_is_noted_unless_it_is_the_courses(tmp_path, copy, notes):
+def test_copy_of_the_sources_is_noted_unless_shipped_by_the_course(tmp_path, copy, notes):
     ann, _ = found_in(tmp_path, f"ann/ ann/{copy}/ bob/").submissions
     assert len(ann.notes) == notes
 
 
-def test_the_course_decides_the_language(tmp_path, skeleton):
+def test_submission_in_a_language_that_the_course_does_not_accept_is_refused(tmp_path, skeleton):
     def problems(**options):
         found = found_in(tmp_path, "ann/ bob/store.py", **options)
-        return [one.problem.partition(";")[0] for one in found.submissions]
+        return [submission.problem.partition(";")[0] for submission in found.submissions]
 
     assert problems() == problems(skeleton=skeleton, language="any") == ["", ""]
     assert problems(skeleton=skeleton) == ["", "the course takes a program in C++, not a node"]
     assert problems(language="python") == ["the course takes a node in Python", ""]
 
 
-def test_what_a_shell_lists_beside_the_students_is_unassigned(tmp_path):
+def test_stray_file_among_the_student_paths_is_unassigned(tmp_path):
     found_in(tmp_path, "ann/ bob/essay.pdf notes.txt")
     found = find_class(sorted(Path(tmp_path, "class").iterdir()), None)
-    assert [one.student.name for one in found.submissions] == ["ann", "bob"]
+    assert [submission.student.name for submission in found.submissions] == ["ann", "bob"]
     assert found.inventory.unassigned == ["notes.txt"]
 
 
@@ -228,12 +232,12 @@ MOODLE = """Identifier,"Full name",Status,Group,Grade,"Maximum Grade","Last modi
     ("Ann Lee\nAnn Lee\nbob\n", "annlee/ bob/", "", 2, ["annlee"]),
 ], ids=range(9))  # fmt: skip
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "cp1252"])
-def test_a_roster_names_the_missing_and_the_unknown(
+def test_roster_reveals_missing_and_unknown_students(
     tmp_path, roster, paths, members, missing, unknown, encoding
 ):
     file = written(tmp_path / "class", {"roster.csv": roster.encode(encoding)}) / "roster.csv"
     found = found_in(tmp_path, paths, roster=file)
-    ids = [member.id for one in found.submissions for member in one.student.people]
+    ids = [member.id for submission in found.submissions for member in submission.student.people]
     assert [*filter(None, ids)] == members.split()
     assert (len(found.inventory.missing), found.inventory.unknown) == (missing, unknown)
     assert not found.inventory.unassigned
@@ -242,6 +246,6 @@ def test_a_roster_names_the_missing_and_the_unknown(
 @pytest.mark.parametrize(("text", "complaint"), [
     ("", "names no student"), ("a,b,c\n1,2,3", "no heading"), ("%PDF-1", "it is a PDF"),
 ])  # fmt: skip
-def test_what_is_no_roster_is_refused(tmp_path, text, complaint):
+def test_file_that_is_not_a_roster_is_refused(tmp_path, text, complaint):
     with pytest.raises(IntakeError, match=f"roster.csv: .*{complaint}"):
         found_in(tmp_path, "ann/", roster=written(tmp_path, {"roster.csv": text}) / "roster.csv")

@@ -33,7 +33,7 @@ int main(int count, char **words) {
 
 @pytest.mark.slow
 @pytest.mark.skipif(not shutil.which("g++"), reason="g++ is not installed")
-def test_the_students_line_is_named_and_harmless_errors_are_not(
+def test_crash_report_names_the_students_line_and_omits_harmless_errors(
     sandboxes: Sandboxes, tmp_path: Path
 ) -> None:
     (sources := tmp_path / "sources").mkdir()
@@ -71,6 +71,6 @@ LINE = FaultyLine("MP2Node.cpp", 7, "clientCreate", "", "")
         (238, CrashReport(None, [LINE])),
     ],
 )
-def test_a_second_run_counts_only_if_it_crashes_at_the_same_time(tick, believed) -> None:
+def test_sanitizer_crash_counts_only_if_close_in_time_to_the_original_crash(tick, believed) -> None:
     log = BytesIO(f"131\n\n [0] APP\n 1.0.0.0:0 [{tick}] array[3] is read".encode())
     assert CrashReport(LINE, [LINE]).believed(last_tick(log), [227]) == believed

@@ -37,14 +37,14 @@ def test_no_two_slots_of_any_graders_share_a_user():
 
 @as_root
 @pytest.mark.slow
-def test_many_jobs_cost_no_points(submission, tmp_path):
+def test_many_parallel_jobs_cost_no_points(submission, tmp_path):
     for number in range(7):
         submission(f"s{number}", f"sleep 0.{number}\n{PERFECT}")
     batch = Batch(find_submissions([tmp_path / "class"], None), ONCE, 32, bubblewrap=False)
-    assert [(one.points, one.doubt) for one in batch.grades()] == [(90, "")] * 7
+    assert [(result.points, result.doubt) for result in batch.grades()] == [(90, "")] * 7
 
 
-def test_the_clock_of_a_run_slows_with_the_number_of_runs(monkeypatch):
+def test_time_limit_of_a_run_grows_with_the_number_of_runs_per_core(monkeypatch):
     monkeypatch.setattr(sandbox_module, "_cores", lambda: 2)
     assert sandbox_module._slowdown(64) == 32
 
@@ -73,14 +73,14 @@ def disturb(monkeypatch):
     ("echo 'g++: fatal error: Killed signal terminated program cc1plus'; exit 2", "make"),
     ("echo 'make: fork: Resource temporarily unavailable'; exit 2", "make"),
 ])  # fmt: skip
-def test_a_disturbed_submission_is_graded_again(submission, disturb, script, word):
+def test_submission_is_graded_again_after_a_machine_failure(submission, disturb, script, word):
     disturb(script, 1, word)
     [ann] = grade(submission("ann"), options=ONCE, jobs=2).values()
     assert (ann.points, ann.doubt) == (90, "")
 
 
 @pytest.mark.slow
-def test_what_is_disturbed_twice_is_in_doubt_and_not_remembered(submission, tmp_path):
+def test_grade_after_two_machine_failures_is_uncertain_and_not_cached(submission, tmp_path):
     (results := tmp_path / "results").mkdir()
     submission("ann", "kill -9 $$")
     submission("bob", makefile="all:\n\tfalse\nclean:\n")
@@ -111,7 +111,7 @@ def test_a_full_disk_stops_the_grading(submission, tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
-def test_a_linker_without_room_stops_the_grading(submission, monkeypatch):
+def test_linker_without_disk_space_stops_the_grading(submission, monkeypatch):
     said = "ld: final link failed: No space left on device"
     with_room(monkeypatch, lambda: LIMITS.space - 1)
     with pytest.raises(GraderError, match="is full"):
@@ -142,7 +142,7 @@ def test_a_sandbox_that_stops_working_stops_the_grading(submission, monkeypatch)
         list(batch.grades())
 
 
-def test_only_the_words_of_the_machine_are_symptoms(monkeypatch):
+def test_machine_failures_are_distinguished_from_student_errors_in_the_output(monkeypatch):
     monkeypatch.setattr("shutil.which", lambda _: None)
     assert symptom_of(-signal.SIGSEGV, "MP1Node.cpp:1: fatal error: a.h: No such file") == ""
     assert symptom_of(1, "fatal error: error writing to /tmp/a.s: Disk quota exceeded") == NO_ROOM
@@ -181,7 +181,7 @@ sandboxes.run(command, base / "box", {LIMITS!r}, base / "printed")
 
 
 @pytest.mark.slow
-def test_a_command_does_not_begin_before_the_janitor_knows_of_it(needs_make):
+def test_command_does_not_start_before_being_registered_with_the_janitor(needs_make):
     grader = f"""
 import os, tempfile
 from pathlib import Path
@@ -223,18 +223,18 @@ def test_secrets_are_hidden_within_the_folders_that_are_shown(sandboxes, tmp_pat
     assert ("SECRET" in said, "public" in said) == (False, True)
 
 
-def test_of_etc_and_opt_only_tools_are_shown(monkeypatch):
+def test_sandbox_shows_only_tools_from_etc_and_opt(monkeypatch):
     monkeypatch.setenv("PATH", "/opt/go/bin:/opt/course/venv/bin:/opt/ringscope/bin:/usr/bin")
     monkeypatch.setattr(sys, "prefix", "/opt/ringscope")
     monkeypatch.setattr("ringscope.grader.programs.visible._is_reachable", lambda _: True)
     options = Visible([Path("/opt/course"), Path("/usr/share/token")]).options({})
-    assert {one for one in options if one.startswith("/opt")} == {"/opt/go"}
+    assert {option for option in options if option.startswith("/opt")} == {"/opt/go"}
     assert ("/etc" in options, "/usr/share/token" in options) == (False, True)
 
 
 @pytest.mark.slow
 @as_root
-def test_the_next_program_of_a_user_cannot_read_the_last_one(sandboxes, tmp_path):
+def test_program_cannot_read_files_of_the_previous_program_with_the_same_user(sandboxes, tmp_path):
     base = tmp_path / "base"
     printed_by(sandboxes, base, "echo SECRET > own; chmod -R a+rx ..", "ann")
     assert "SECRET" not in printed_by(sandboxes, base, f"cat {base}/ann/work/own", "bob")

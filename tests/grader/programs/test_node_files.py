@@ -18,7 +18,11 @@ def found(folder, files):
 
 
 def files_of(folder, files):
-    return [(one.student.name, *one.files) for one in found(folder, files) if one.is_node]
+    return [
+        (submission.student.name, *submission.files)
+        for submission in found(folder, files)
+        if submission.is_node
+    ]
 
 
 @pytest.mark.parametrize(
@@ -41,7 +45,7 @@ def test_a_node_is_recognised_in_any_spelling(source, tmp_path):
     assert main == "d.py"
 
 
-def test_each_student_has_only_own_helpers(tmp_path):
+def test_submission_includes_only_helper_files_of_the_same_student(tmp_path):
     files = {
         "ann/d.py": "import timing, lib.a\nfrom bob import secret\n" + NODE,
         "ann/__init__.py": "",
@@ -67,7 +71,7 @@ def test_the_derived_class_is_graded_and_not_its_base_or_its_test(tmp_path):
     assert ann.notes == ("mine.py is graded, with what it inherits from base.py.",)
 
 
-def test_a_node_that_another_only_imports_is_graded_too(tmp_path):
+def test_node_that_is_imported_but_not_subclassed_is_graded_too(tmp_path):
     store = "import ringscope, d\nclass S(ringscope.Node):" + STORE
     assert files_of(tmp_path, {"ann/d.py": NODE, "ann/s.py": store, "bob.py": NODE}) == [
         ("ann", "d.py"), ("ann", "s.py", "d.py"), ("bob", "bob.py"),
@@ -79,7 +83,7 @@ def test_no_student_vanishes_because_another_derives_from_their_node(tmp_path):
     assert [name for name, *_ in files_of(tmp_path, files)] == ["ann", "bob", "cy"]
 
 
-def test_a_download_has_a_loose_helper_a_makefile_and_another_name_for_node(tmp_path):
+def test_nodes_in_a_download_are_found_despite_helpers_makefiles_and_import_aliases(tmp_path):
     with zipfile.ZipFile(tmp_path / "mp1.zip", "w") as bob:
         bob.writestr("Makefile", "test:")
         bob.writestr("detector.py", NODE)
@@ -92,13 +96,17 @@ def test_a_download_has_a_loose_helper_a_makefile_and_another_name_for_node(tmp_
         )
         download.writestr("di_48214_9910025_detector-1.py", "import timing\n" + NODE)
         download.writestr("di_48214_9910026_timing-1.py", "LIMIT = 15")
-    nodes = [one for one in find_submissions([tmp_path / "class.zip"], None) if one.is_node]
-    assert [(one.student.name, *one.files) for one in nodes] == [
+    nodes = [
+        submission
+        for submission in find_submissions([tmp_path / "class.zip"], None)
+        if submission.is_node
+    ]
+    assert [(node.student.name, *node.files) for node in nodes] == [
         ("ann", "detector.py", "timing.py"), ("bob", "detector.py"), ("cy", "detector.py"),
         ("di", "detector.py", "timing.py"),
     ]  # fmt: skip
 
 
-def test_a_program_in_cpp_stays_one_beside_a_node(tmp_path):
-    [one] = found(tmp_path, {"Makefile": "", "MP1Node.cpp": "", "sketch.py": NODE})
-    assert not one.is_node
+def test_cpp_submission_with_a_python_node_file_is_graded_as_cpp(tmp_path):
+    [submission] = found(tmp_path, {"Makefile": "", "MP1Node.cpp": "", "sketch.py": NODE})
+    assert not submission.is_node

@@ -30,7 +30,7 @@ def read(tmp_path):
     f"```toml\n{PLAIN}hidden = Yes\n```".replace("\n", "\r\n"),
     f'{PLAIN}text = """\n{TWELVE}"""',
 ])  # fmt: skip
-def test_ordinary_forms_mean_the_same(read, typed):
+def test_tests_file_tolerates_common_typing_variations(read, typed):
     assert read(typed) == read(typed, "utf-16") == read(PLAIN)
 
 
@@ -46,7 +46,7 @@ def test_ordinary_forms_mean_the_same(read, typed):
     (FOR_NODES + "succeed = [21]", "tick 21, at which no operation begins"),
     (FOR_NODES.replace("short", "idle"), "a node that does nothing would pass"),
 ])  # fmt: skip
-def test_nothing_is_ignored_without_a_word(read, text, complaint):
+def test_mistake_in_a_tests_file_is_reported_and_not_ignored(read, text, complaint):
     with pytest.raises(IntakeError, match=complaint):
         read(text)
 
@@ -56,7 +56,9 @@ def test_nothing_is_ignored_without_a_word(read, text, complaint):
     ('succeed = "All"\nproperties = "Progress"', ("progress",), (20, 35, 50)),
     ('assignment = "mp1"', ("completeness", "accuracy", "agreement"), ()),
 ])  # fmt: skip
-def test_a_test_knows_what_it_checks(read, more, properties, ticks):
+def test_properties_and_required_successes_of_a_test_follow_from_its_settings(
+    read, more, properties, ticks
+):
     [test] = read(FOR_NODES + more).test
     assert (test.properties, test.succeed) == (properties, ticks)
 
@@ -96,7 +98,7 @@ def test_a_node_cannot_choose_what_is_checked(read, tmp_path, needs_make):
 
 
 @pytest.mark.slow
-def test_the_built_in_protocol_earns_no_points_for_a_store(tmp_path, needs_make):
+def test_store_earns_no_mp1_points_from_the_built_in_membership_protocol(tmp_path, needs_make):
     written(tmp_path / "class", {"ann.py": STORE})
     [ann] = grade(tmp_path / "class", options=BatchOptions.of("mp1", 1, None, None)).values()
     assert (ann.points, "does not set self.members" in ann.reason) == (0, True)

@@ -157,7 +157,7 @@ def test_the_log_is_graded_by_its_assignments_rules(
     ("2023", "multifailure", -11, 30),
     ("2015", "read", -11, 40),
 ])  # fmt: skip
-def test_a_crash_after_a_complete_log_costs_what_the_script_takes(
+def test_points_for_a_crash_after_a_complete_log_match_the_course_script(
     tmp_path: Path, edition: EditionName, scenario: str, code: int, points: int
 ) -> None:
     result = run_as(tmp_path, FINE._replace(code=code), golden(scenario), scenario, edition=edition)
@@ -167,7 +167,7 @@ def test_a_crash_after_a_complete_log_costs_what_the_script_takes(
 @pytest.mark.parametrize(
     ("edition", "log", "points"), [("2023", None, 0), ("2023", b"", 3), ("2015", None, 3)]
 )
-def test_only_the_newest_script_tells_a_missing_log_from_an_empty_one(
+def test_only_the_newest_script_distinguishes_a_missing_log_from_an_empty_log(
     tmp_path: Path, edition: EditionName, log: bytes | None, points: int
 ) -> None:
     assert run_as(tmp_path, FINE, log, "create", edition=edition).section.total == points
@@ -235,7 +235,7 @@ def test_only_a_plain_file_is_a_log(tmp_path: Path, trap: str) -> None:
         assert log.read() == b""
 
 
-def test_a_log_that_no_run_of_the_course_writes_has_no_points(
+def test_log_with_too_many_lines_gets_no_points(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(log_file, "MAX_LINES", 10)
@@ -247,7 +247,7 @@ def test_a_log_that_no_run_of_the_course_writes_has_no_points(
 # --- what it prints -------------------------------------------------------------------------------
 
 
-def test_the_last_lines_are_kept_and_cut(tmp_path: Path) -> None:
+def test_last_output_lines_are_kept_and_truncated(tmp_path: Path) -> None:
     file = tmp_path / "printed"
     file.write_bytes(b"".join(b"line %d\n\n" % n for n in range(100)) + b"x" * 1000 + b"\xff\n")
     lines = last_lines(file)

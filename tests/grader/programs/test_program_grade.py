@@ -42,7 +42,7 @@ def run(*points: int, ended: str = "exit code 0", digest: str = "a") -> ProgramR
     return ProgramRun(ended, False, 0.25, Section.of(checks), digest, said, ended_well=is_well)
 
 
-def test_each_check_passes_fails_or_is_lucky() -> None:
+def test_check_verdict_over_several_runs_is_pass_fail_or_lucky() -> None:
     summary = summarize_runs("read", [run(3, 0, 0), run(3, 2, 3), run(3, 1, 3), run(3, 0, 3)])
     always, never, sometimes = summary.checks
     assert [check.verdict for check in summary.checks] == ["pass", "fail", "lucky"]
@@ -52,7 +52,7 @@ def test_each_check_passes_fails_or_is_lucky() -> None:
     assert (sometimes.passed, sometimes.lost_in, sometimes.reason) == (3, 1, "saw 0")
 
 
-def test_a_scenario_has_the_endings_and_the_number_of_logs_of_its_runs() -> None:
+def test_scenario_summary_counts_exit_statuses_and_distinct_logs() -> None:
     runs = [run(3), run(0, ended="SIGSEGV", digest=""), run(3), run(3, digest="b")]
     summary = summarize_runs("read", runs)
     assert summary.ended == {"exit code 0": 3, "SIGSEGV": 1}
@@ -61,7 +61,7 @@ def test_a_scenario_has_the_endings_and_the_number_of_logs_of_its_runs() -> None
     assert summary.said == ("last words",)
 
 
-def test_the_output_of_a_program_is_shown_only_if_it_ends_badly() -> None:
+def test_program_output_is_hidden_after_a_normal_exit() -> None:
     assert summarize_runs("read", [run(3), run(0)]).said == ()
 
 
@@ -82,7 +82,7 @@ def test_full_marks_in_all_runs_pass() -> None:
     assert grade_of({"read": [run(3)]}, 1).passed
 
 
-def test_fail_goes_before_lucky() -> None:
+def test_overall_verdict_ranks_fail_before_lucky_before_pass() -> None:
     assert overall(["pass", "lucky", "fail", "pass"]) == "fail"
     assert overall(["pass", "lucky"]) == "lucky"
     assert overall(["pass"]) == "pass"
@@ -98,7 +98,7 @@ def test_a_program_that_is_not_built_has_no_points() -> None:
 @pytest.mark.parametrize(
     ("count", "number", "points"), [("median", 4, 1), ("worst", 2, 0), ("best", 3, 3)]
 )
-def test_the_run_that_counts_is_one_that_took_place(
+def test_counted_run_is_an_actual_run_and_not_an_average(
     count: CountedRun, number: int, points: int
 ) -> None:
     grade = grade_of({"read": [run(2), run(0), run(3), run(1)]}, 4, count=count)
@@ -111,8 +111,10 @@ def test_the_run_that_counts_is_one_that_took_place(
     st.lists(st.integers(0, 3), min_size=1, max_size=7),
     st.sampled_from(["median", "worst", "best"]),
 )
-def test_certain_points_are_those_of_all_runs(points: list[int], count: CountedRun) -> None:
-    runs, planned = [run(one) for one in points], len(points)
+def test_stopping_early_gives_the_same_points_as_doing_all_runs(
+    points: list[int], count: CountedRun
+) -> None:
+    runs, planned = [run(earned) for earned in points], len(points)
     done = next(
         done
         for done in range(1, planned + 1)

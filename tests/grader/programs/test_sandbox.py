@@ -111,7 +111,9 @@ def test_a_command_that_ignores_signals_is_killed_at_its_time_limit(shell: Shell
 
 
 @pytest.mark.slow
-def test_a_busy_machine_gives_more_time(shell: Shell, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_time_limit_is_extended_on_a_busy_machine(
+    shell: Shell, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("os.getloadavg", lambda: (1e6, 0, 0))
     outcome = shell(f"sleep {ENDLESS_SECONDS}", wall=0.05)
     assert (outcome.stopped, outcome.seconds >= 0.49) == ("time", True)
@@ -124,7 +126,7 @@ def test_processor_time_is_limited(shell: Shell) -> None:
 
 
 @pytest.mark.slow
-def test_of_any_amount_of_output_both_ends_are_kept(shell: Shell, printed: Path) -> None:
+def test_beginning_and_end_of_long_output_are_kept(shell: Shell, printed: Path) -> None:
     assert shell(f"echo first; head -c {2 * LIMITS.space} /dev/zero; echo last").code == 0
     kept = printed.read_bytes()
     assert (len(kept), kept.replace(b"\0", b"")) == (2 * KEPT_OUTPUT, b"first\nlast\n")
@@ -143,7 +145,7 @@ def test_the_size_of_a_file_is_limited(shell: Shell, sandbox: Path) -> None:
 
 
 @pytest.mark.slow
-def test_the_space_of_many_files_is_limited(shell: Shell) -> None:
+def test_disk_space_used_by_many_files_is_limited(shell: Shell) -> None:
     endless = "i=0; while :; do i=$((i+1)); : > file-$i; done"
     assert shell(endless, space=1 << 18).stopped == "output"
 
@@ -284,7 +286,7 @@ def test_disk_usage_is_counted_up_to_a_limit(tmp_path: Path) -> None:
     assert 5_000 < disk_usage(tmp_path, 5_000) < 30_000
 
 
-def test_empty_files_count_and_links_are_not_followed(tmp_path: Path) -> None:
+def test_disk_usage_counts_empty_files_and_does_not_follow_links(tmp_path: Path) -> None:
     for number in range(10):
         (tmp_path / str(number)).touch()
     (tmp_path / "round").symlink_to(tmp_path)
@@ -293,7 +295,9 @@ def test_empty_files_count_and_links_are_not_followed(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_a_bubblewrap_that_fails_is_quoted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_error_message_of_a_failing_bubblewrap_is_reported(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     refusing = ["/bin/sh", "-c", "echo 'bwrap: Permission denied'; exit 1"]
     monkeypatch.setattr("ringscope.grader.programs.sandbox._bubblewrap", lambda *_: refusing)
     monkeypatch.setattr(shutil, "which", lambda name: name == "bwrap")

@@ -23,14 +23,14 @@ def test_names_comments_braces_and_layout_do_not_hide_a_copy() -> None:
 
 
 @pytest.mark.slow
-def test_the_template_is_left_out_whether_it_is_given_or_not() -> None:
+def test_similarity_ignores_template_code_even_if_no_template_is_given() -> None:
     own = {"a": code(1), "b": code(2), "c": code(1) + code(3), "d": "", "e": ""}
     solutions = {name: fingerprint(TEMPLATE + text) for name, text in own.items()}
     for template in fingerprint(TEMPLATE), frozenset[int]():
         assert similar_pairs(solutions, template) == [SimilarPair("a", "c", 1.0)]
 
 
-def test_the_pairs_are_those_that_comparing_all_would_find() -> None:
+def test_similar_pairs_match_a_brute_force_comparison() -> None:
     random = Random(1)
     sets = {f"{n:02}": frozenset(random.sample(range(500), 230 + 2 * n)) for n in range(40)}
     wanted = {
@@ -39,8 +39,8 @@ def test_the_pairs_are_those_that_comparing_all_would_find() -> None:
         if len(sets[short] & sets[long]) / len(sets[short]) > SIMILAR
     }
     assert 20 < len(wanted) < 700
-    assert {(one.first, one.second) for one in similar_pairs(sets, frozenset([-1]))} == wanted
+    assert {(pair.first, pair.second) for pair in similar_pairs(sets, frozenset([-1]))} == wanted
 
 
-def test_unclosed_comments_and_literals_are_read_once() -> None:
+def test_unclosed_comments_and_literals_are_scanned_in_linear_time() -> None:
     assert fingerprint("/* " * 100_000) == fingerprint('"\\' * 100_000) == frozenset()

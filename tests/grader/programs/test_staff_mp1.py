@@ -60,7 +60,7 @@ def graded(*options: str) -> ProgramGrade:
     (BROKEN, WORKS, 90, True), (BLANK, "", 0, True), (WORKS, WORKS, 90, False),
     (WORKS, HALF, 50, False),
 ])  # fmt: skip
-def test_a_store_gets_the_staffs_mp1_if_it_has_none_or_earns_more(mp1, mp2, points, is_lent):
+def test_staff_mp1_is_used_if_the_student_has_no_mp1_or_gains_points(mp1, mp2, points, is_lent):
     write("class/ann", MP2Node_cpp=mp2, **({"MP1Node_cpp": mp1} if mp1 else {}))
     grade = graded("--staff-mp1", "staff")
     assert (grade.points, grade.staff_mp1, grade.lacks_mp1) == (points, is_lent, False)
@@ -82,18 +82,18 @@ def test_the_staffs_mp1_lowers_no_grade_and_is_not_quoted():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("mp1", [BLANK, "the skeleton's", "none at all", "// its own"])
-def test_a_missing_mp1_is_the_cause_and_not_the_store(mp1):
+def test_missing_mp1_is_blamed_instead_of_the_store(mp1):
     write("class/ann", MP2Node_cpp=WORKS, **({"MP1Node_cpp": mp1} if "/" in mp1 else {}))
     if mp1 == "none at all":
         Path("mp2/MP1Node.cpp").unlink()
     grade, is_missing = graded(), mp1 != "// its own"
     assert (grade.points, grade.lacks_mp1) == (0, is_missing)
-    assert ([one.cause.id for one in what_to_mend(grade.checks)] == ["no-mp1"]) == is_missing
+    assert ([fix.cause.id for fix in what_to_mend(grade.checks)] == ["no-mp1"]) == is_missing
     assert ("MP2Node.cpp:7" in repr(grade)) != is_missing
 
 
 @pytest.mark.slow
-def test_the_book_says_who_got_it_and_reuses_no_result_of_another_mp1():
+def test_grade_book_marks_use_of_the_staff_mp1_and_regrades_when_the_mp1_changes():
     def book(*options: str) -> list[tuple[str, str | None]]:
         said.append(invoke("grade-program", "class", "--book", "book", *options).stderr)
         rows = csv.DictReader(Path("book/grades.csv").read_text().splitlines())
@@ -114,7 +114,7 @@ def test_the_book_says_who_got_it_and_reuses_no_result_of_another_mp1():
     assert "2 unchanged" in said[-1]
 
 
-def test_the_staffs_mp1_is_its_two_files_and_their_own_headers():
+def test_staff_mp1_consists_of_the_mp1_node_files_and_their_custom_headers():
     includes = '#include "Swim.h"\n#include "Log.h"\n#include "MP2Node.h"\n'
     write("staff", MP1Node_h=includes, Swim_h="", Log_h="", MP2Node_h="", notes_txt="")
     with zipfile.ZipFile("staff.zip", "w") as packed:
@@ -131,7 +131,7 @@ def test_the_staffs_mp1_is_its_two_files_and_their_own_headers():
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("platform", "warns"), [("gradescope", False), ("classroom50", True)])
-def test_an_autograder_has_only_the_mp1_and_warns_where_students_can_read_it(platform, warns):
+def test_autograder_packs_only_the_staff_mp1_files_and_warns_if_students_see_them(platform, warns):
     result = invoke("autograder", platform, "--staff-mp1", "staff")
     assert ("students can read the staff's MP1" in result.stderr) == warns
     with zipfile.ZipFile("autograder.zip") as package:

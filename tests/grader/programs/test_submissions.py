@@ -19,7 +19,7 @@ def put(*files: Path) -> None:
 
 
 def names(*folders: Path, skeleton: Path | None = None) -> list[str]:
-    return [one.name for one in find_submissions(folders, skeleton)]
+    return [submission.name for submission in find_submissions(folders, skeleton)]
 
 
 def only(path: Path, skeleton: Path | None = None) -> Submission:
@@ -43,18 +43,20 @@ def copy_submission(folder: Path, skeleton: Path | None, target: Path) -> None:
     ("Ann_7_assignsubmission_file_/new Ann_7_assignsubmission_file_/old", "Ann Ann"),
     ("ann_LATE_101_555_mp1 ann_LATE_101_556_mp2 bob_102_557_mp1", "ann ann bob"),
 ])  # fmt: skip
-def test_each_program_has_its_student(tmp_path: Path, programs: str, students: str) -> None:
+def test_each_program_is_assigned_to_the_right_student(
+    tmp_path: Path, programs: str, students: str
+) -> None:
     for program in programs.split():
         source = "MP2Node.cpp" if "mp2" in program else "MP1Node.cpp"
         put(tmp_path / "top" / program / "Makefile", tmp_path / "top" / program / source)
     found = find_submissions([tmp_path / "top"], None)
-    assert [one.student.name for one in found] == students.split()
+    assert [submission.student.name for submission in found] == students.split()
 
 
-def test_namesakes_with_the_same_assignment_stay_apart(tmp_path: Path) -> None:
+def test_students_with_the_same_name_and_assignment_stay_separate(tmp_path: Path) -> None:
     folders = [tmp_path / section / "ann" for section in "ab"]
     put(*(folder / "Makefile" for folder in folders))
-    assert [one.student.name for one in find_submissions(folders, None)] == [
+    assert [submission.student.name for submission in find_submissions(folders, None)] == [
         *map(Path.as_posix, folders)
     ]
 
@@ -64,7 +66,10 @@ def test_one_folder_serves_both_assignments_of_a_skeleton(tmp_path: Path) -> Non
         put(*(tmp_path / "given" / kind / name for name in ("Makefile", f"{kind}Node.cpp")))
         put(tmp_path / "ann" / f"{kind}Node.cpp")
     found = find_submissions([tmp_path / "ann"], tmp_path / "given")
-    assert [(one.student.name, one.kind) for one in found] == [("ann", "mp1"), ("ann", "mp2")]
+    assert [(submission.student.name, submission.kind) for submission in found] == [
+        ("ann", "mp1"),
+        ("ann", "mp2"),
+    ]
 
 
 def test_a_folder_with_a_makefile_is_a_submission(tmp_path: Path) -> None:
@@ -92,8 +97,10 @@ def test_every_folder_of_a_class_is_listed_by_name(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("students", [["ann"], ["ann", "cid"]])
 def test_a_student_with_nothing_to_build_is_listed_too(tmp_path: Path, students: list[str]) -> None:
-    put(tmp_path / "bob" / "essay.txt", *(tmp_path / one / "mp1" / "Makefile" for one in students))
-    assert names(tmp_path) == sorted(["bob", *(f"{one}/mp1" for one in students)])
+    put(
+        tmp_path / "bob" / "essay.txt", *(tmp_path / name / "mp1" / "Makefile" for name in students)
+    )
+    assert names(tmp_path) == sorted(["bob", *(f"{name}/mp1" for name in students)])
 
 
 def test_zips_are_submissions_unless_their_folder_can_be_built(tmp_path: Path) -> None:
@@ -104,9 +111,9 @@ def test_zips_are_submissions_unless_their_folder_can_be_built(tmp_path: Path) -
     assert names(tmp_path / "bob.zip") == ["bob"]
 
 
-def test_equal_names_get_numbers(tmp_path: Path) -> None:
+def test_submissions_with_equal_names_are_numbered(tmp_path: Path) -> None:
     put(*(tmp_path / name / "mp1" / "Makefile" for name in ("ann", "bob", "cid")))
-    assert names(*(tmp_path / one / "mp1" for one in ("ann", "bob", "cid"))) == [
+    assert names(*(tmp_path / name / "mp1" for name in ("ann", "bob", "cid"))) == [
         "mp1",
         "mp1-2",
         "mp1-3",
@@ -153,7 +160,7 @@ def test_an_ambiguous_assignment_is_an_error(tmp_path: Path) -> None:
         files_to_build(only(tmp_path).files, only(tmp_path).kind, {})
 
 
-def test_only_submitted_files_replace_those_of_the_skeleton(tmp_path: Path) -> None:
+def test_only_solution_files_replace_the_skeletons_files(tmp_path: Path) -> None:
     put(*(tmp_path / "skeleton" / name for name in ("Makefile", "MP1Node.cpp", "Log.cpp")))
     put(*(tmp_path / "ann" / name for name in ("Makefile", "MP1Node.cpp", "Log.cpp")))
     (tmp_path / "copy").mkdir()
@@ -220,9 +227,7 @@ def test_a_zip_may_have_both_assignments(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("member", ["../Makefile", "/etc/Makefile"])
-def test_a_zip_that_cannot_be_opened_is_the_problem_of_its_student(
-    tmp_path: Path, member: str
-) -> None:
+def test_unreadable_zip_is_reported_only_for_its_student(tmp_path: Path, member: str) -> None:
     put(tmp_path / "bob" / "Makefile")
     archive = packed(tmp_path, member)
     for found in (
@@ -233,7 +238,7 @@ def test_a_zip_that_cannot_be_opened_is_the_problem_of_its_student(
         assert (ann.name, "leads out of it" in ann.problem, bob.problem) == ("ann", True, "")
 
 
-def test_what_the_students_files_include_comes_along_under_a_skeleton(tmp_path: Path) -> None:
+def test_headers_included_by_the_students_files_are_added_to_the_skeleton(tmp_path: Path) -> None:
     given = {"Makefile": "all:", "Log.h": "the course's", "MP1Node.cpp": ""}
     own = {
         "MP1Node.cpp": '#include "Pending.h"\n#include "Log.h"\n#include "GNUmakefile"',

@@ -372,7 +372,7 @@ WHAT = ["logs", pytest.param("programs", marks=NEEDS_MAKE)]
     pytest.param("programs", "library", [3, 4], marks=NEEDS_MAKE),
     pytest.param("programs", "REST", [5], marks=NEEDS_MAKE),
 ])  # fmt: skip
-def test_all_relations_hold(graders, what, way, seeds):
+def test_grading_relations_hold_in_shell_library_and_rest(graders, what, way, seeds):
     for seed in seeds:
         check(RELATIONS, graders[way], what, seed)
 
@@ -380,7 +380,7 @@ def test_all_relations_hold(graders, what, way, seeds):
 @pytest.mark.release
 @pytest.mark.slow
 @pytest.mark.parametrize("first", range(100, 2100, 100))
-def test_all_relations_hold_on_many_classes(graders, tmp_path, first):
+def test_grading_relations_hold_on_many_generated_classes(graders, tmp_path, first):
     for seed in range(first, first + 100):
         what = "programs" if seed % 15 == 0 and shutil.which("make") else "logs"
         check(RELATIONS, graders["library" if seed % 2 else "shell"], what, seed)
@@ -394,7 +394,7 @@ def test_all_relations_hold_on_many_classes(graders, tmp_path, first):
     lambda sources: [*sources][::-1],
     lambda sources: [path for source in sources for path in sorted(source.iterdir())],
 ], ids=["reversed", "each entry"])  # fmt: skip
-def test_the_arguments_may_be_in_any_order_and_name_each_entry(graders, what, arrange):
+def test_grades_do_not_depend_on_argument_order_or_on_listing_each_entry(graders, what, arrange):
     for seed in range(10):
         course = draw_course(seed, what)
         again = draw_work(random.Random(seed), what, course.works[0].login, course.kind)

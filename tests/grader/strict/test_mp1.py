@@ -28,7 +28,7 @@ def survivors(lines: Lines) -> list[str]:
 
 
 @pytest.mark.parametrize("name", MEMBERSHIP_TESTS)
-def test_each_test_has_thirty_points_as_in_the_official_rubric(
+def test_each_membership_scenario_has_thirty_points_as_in_the_official_rubric(
     name: str, perfect: dict[str, Lines], lost: Lost
 ) -> None:
     assert sum(rule.points for rule in RULES[name]) == 30
@@ -42,8 +42,8 @@ def test_an_empty_log_earns_nothing(name: str, lost: Lost) -> None:
 
 def test_a_false_removal_under_loss_costs_one_point(perfect: dict[str, Lines], lost: Lost) -> None:
     lines = perfect["msgdropsinglefailure"]
-    one, other, third = survivors(lines)[:3]
-    false = [f" {one} [200] Node {address} removed at time 200" for address in (other, third)]
+    peer, other, third = survivors(lines)[:3]
+    false = [f" {peer} [200] Node {address} removed at time 200" for address in (other, third)]
     assert lost("msgdropsinglefailure", [*lines, *false]) == {"accuracy": 2}
 
 
@@ -52,10 +52,10 @@ def test_many_false_removals_under_loss_cost_all_points_of_accuracy(
 ) -> None:
     lines = perfect["msgdropsinglefailure"]
     false = [
-        f" {one} [200] Node {other} removed at time 200"
-        for one in survivors(lines)
+        f" {peer} [200] Node {other} removed at time 200"
+        for peer in survivors(lines)
         for other in survivors(lines)
-        if one != other
+        if peer != other
     ]
     assert lost("msgdropsinglefailure", [*lines, *false]) == {"accuracy": 8}
 
@@ -64,13 +64,15 @@ def test_one_false_removal_costs_two_points_even_if_half_the_peers_fail(
     perfect: dict[str, Lines], lost: Lost
 ) -> None:
     lines = perfect["multifailure"]
-    one, other = survivors(lines)[:2]
-    false = f" {one} [200] Node {other} removed at time 200"
+    peer, other = survivors(lines)[:2]
+    false = f" {peer} [200] Node {other} removed at time 200"
     assert lost("multifailure", [*lines, false]) == {"accuracy": 2}
     assert lost("multifailure", [*lines, false, false]) == {"accuracy": 2}
 
 
-def test_a_removal_before_the_failure_is_false(perfect: dict[str, Lines], lost: Lost) -> None:
+def test_removal_before_the_failure_counts_as_a_false_removal(
+    perfect: dict[str, Lines], lost: Lost
+) -> None:
     lines = perfect["singlefailure"]
     [victim] = failed(lines)
     about = removing(lines, victim)
@@ -101,13 +103,15 @@ def test_a_removal_after_a_hundred_ticks_is_late(perfect: dict[str, Lines], lost
     }
 
 
-def test_peers_are_counted_instead_of_lines(perfect: dict[str, Lines], lost: Lost) -> None:
+def test_completeness_counts_removing_peers_instead_of_lines(
+    perfect: dict[str, Lines], lost: Lost
+) -> None:
     lines = perfect["singlefailure"]
     [victim] = failed(lines)
     others = [line for line in lines if line not in removing(lines, victim)]
     thrice = [
-        f" {one} [{tick}] Node {victim} removed at time {tick}"
-        for one in survivors(lines)[:3]
+        f" {peer} [{tick}] Node {victim} removed at time {tick}"
+        for peer in survivors(lines)[:3]
         for tick in (122, 150, 180)
     ]
     losses = lost("singlefailure", [*others, *thrice])
@@ -117,14 +121,14 @@ def test_peers_are_counted_instead_of_lines(perfect: dict[str, Lines], lost: Los
 def test_adding_a_failed_peer_again_costs_points(perfect: dict[str, Lines], lost: Lost) -> None:
     lines = perfect["singlefailure"]
     [victim] = failed(lines)
-    one = survivors(lines)[0]
-    back = f" {one} [150] Node {victim} joined at time 150"
-    again = f" {one} [170] Node {victim} removed at time 170"
+    peer = survivors(lines)[0]
+    back = f" {peer} [150] Node {victim} joined at time 150"
+    again = f" {peer} [170] Node {victim} removed at time 170"
     assert lost("singlefailure", [*lines, back]) == {"once": 2}
     assert lost("singlefailure", [*lines, back, again]) == {"once": 2}
 
 
-def test_a_bogus_join_does_not_replace_a_missing_one(perfect: dict[str, Lines], lost: Lost) -> None:
+def test_bogus_join_does_not_replace_a_missing_join(perfect: dict[str, Lines], lost: Lost) -> None:
     lines = perfect["singlefailure"]
     missing = next(line for line in lines if "3.0.0.0:0 [" in line and "Node 5.0.0.0:0 j" in line)
     bogus = " 3.0.0.0:0 [50] Node 0.0.0.0:0 joined at time 50"
@@ -205,8 +209,8 @@ def test_any_number_of_peers_can_be_graded(peers: int, test: str, conf: str) -> 
 
 def test_a_lost_check_states_what_was_expected_and_seen(perfect: dict[str, Lines]) -> None:
     lines = perfect["multifailure"]
-    one, other = survivors(lines)[:2]
-    check = judge("multifailure", [*lines, f" {one} [200] Node {other} removed at time 200"])[
+    peer, other = survivors(lines)[:2]
+    check = judge("multifailure", [*lines, f" {peer} [200] Node {other} removed at time 200"])[
         "accuracy"
     ]
     assert (check.id, check.passed, check.points, check.max) == (

@@ -51,7 +51,7 @@ def key_of(name: str, lines: Lines) -> tuple[str, str]:
 
 
 @pytest.mark.parametrize("name", STORE_TESTS)
-def test_each_test_has_as_many_points_as_in_the_official_rubric(
+def test_each_store_scenario_has_as_many_points_as_in_the_official_rubric(
     name: str, perfect: dict[str, Lines], lost: Lost
 ) -> None:
     assert sum(rule.points for rule in RULES[name]) == MAX_POINTS[name]
@@ -93,9 +93,9 @@ def test_three_lines_of_one_peer_are_not_three_replicas(
     name: str, perfect: dict[str, Lines], lost: Lost
 ) -> None:
     success_line = re.compile(rf"^ \S+(.*server: {name} success)")
-    one = edited(perfect[name], lambda line: success_line.sub(r" 9.0.0.0:0\1", line))
-    assert "replicas" in lost(name, one)
-    assert "coordinator" in lost(name, one)
+    same_peer = edited(perfect[name], lambda line: success_line.sub(r" 9.0.0.0:0\1", line))
+    assert "replicas" in lost(name, same_peer)
+    assert "coordinator" in lost(name, same_peer)
 
 
 @pytest.mark.parametrize("name", STEP_TESTS)
@@ -111,7 +111,7 @@ def test_answers_of_failed_peers_do_not_count(
     assert losses == {"repair": 3, "silence": 1}
 
 
-def test_a_value_that_contains_the_right_one_is_wrong(
+def test_value_that_merely_contains_the_expected_value_is_wrong(
     perfect: dict[str, Lines], lost: Lost
 ) -> None:
     _, value = key_of("read", perfect["read"])
@@ -120,11 +120,11 @@ def test_a_value_that_contains_the_right_one_is_wrong(
         lambda line: line.replace(value, f"{value}:101:0") if "read success" in line else line,
     )
     assert lost("read", longer) == {"value": 8}
-    one = edited(
+    once_wrong = edited(
         perfect["read"],
         lambda line: line.replace(value, f"{value}9") if at(152)(line) else line,
     )
-    assert lost("read", one) == {"value": 2}
+    assert lost("read", once_wrong) == {"value": 2}
 
 
 @pytest.mark.parametrize("name", STEP_TESTS)
@@ -163,7 +163,7 @@ def copies(lines: Lines, name: str, peer: str, tick: int, value: str | None = No
 
 
 @pytest.mark.slow
-def test_copies_that_were_not_missing_cost_points(perfect: dict[str, Lines], lost: Lost) -> None:
+def test_redundant_copies_cost_points(perfect: dict[str, Lines], lost: Lost) -> None:
     lines = perfect["read"]
     holders = [p for p in replicas("read", lines) if f" {p} [175] Node failed" not in lines]
     other = outsider("read", lines)
@@ -182,7 +182,7 @@ def test_an_old_value_after_an_update_costs_points(perfect: dict[str, Lines], lo
     assert lost("update", copies(lines, "update", other, 200)) == {"stored": 4}
 
 
-def test_a_create_of_no_client_costs_points_but_debug_output_does_not(
+def test_create_without_a_client_costs_points_but_debug_output_does_not(
     perfect: dict[str, Lines], lost: Lost
 ) -> None:
     lines = perfect["create"]
@@ -236,7 +236,7 @@ def test_keys_that_look_like_ticks_cost_nothing(
 
 @pytest.mark.parametrize("name", STEP_TESTS)
 @pytest.mark.parametrize("shift", [-60, 780])
-def test_ticks_of_other_lengths_cost_nothing(
+def test_ticks_with_other_numbers_of_digits_cost_nothing(
     name: str, shift: int, perfect: dict[str, Lines], lost: Lost
 ) -> None:
     def shifted(line: str) -> str:
