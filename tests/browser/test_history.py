@@ -38,7 +38,7 @@ def bar(page: Page, words: str) -> Locator:
     return page.locator("[data-operation]").and_(page.get_by_role("button", name=words))
 
 
-def test_the_contradicting_answer_is_visible_first(page: Page, split: str) -> None:
+def test_history_opens_on_the_inconsistent_answer(page: Page, split: str) -> None:
     visit(page, f"{split}?tab=history")
     expect_text(page, re.compile("^Peer 1 read 'red' at .* 'blue' was conf"))
     expect(bar(page, "read → red")).to_have_accessible_name(re.compile("part of the contradiction"))
@@ -48,7 +48,7 @@ def test_the_contradicting_answer_is_visible_first(page: Page, split: str) -> No
     assert serious_in_both_themes(page, "#view") == []
 
 
-def test_an_operation_is_selected_everywhere(page: Page, split: str) -> None:
+def test_operation_clicked_in_the_history_is_selected_in_all_panels(page: Page, split: str) -> None:
     visit(page, split)
     page.locator('[data-property="consistency"] button').first.click()
     expect(page).to_have_url(re.compile(r"tick=182&key=colour&tab=history"))

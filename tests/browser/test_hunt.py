@@ -29,9 +29,7 @@ def test_a_failure_is_found_opened_and_explained(open_page: OpenPage, run_at: Ru
     expect(page.locator("[data-panel=properties]")).to_contain_text("violated")
 
 
-def test_a_search_without_a_finding_says_what_it_has_reached(
-    open_page: OpenPage, run_at: RunAt
-) -> None:
+def test_search_without_a_finding_shows_its_coverage(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(run_at(10, "MAX_NNB: 3\nTICKS: 60\nNODE: counter\n", "calm"))
     open_scenario(page)
     page.get_by_role("button", name="Find a failure").first.click()
@@ -42,7 +40,9 @@ def test_a_search_without_a_finding_says_what_it_has_reached(
     expect(dialog).to_contain_text("That is no proof")
 
 
-def test_a_search_that_fails_says_why_and_is_no_pass(open_page: OpenPage, run_at: RunAt) -> None:
+def test_failed_search_shows_its_error_instead_of_nothing_found(
+    open_page: OpenPage, run_at: RunAt
+) -> None:
     page = open_page(run_at(10, "MAX_NNB: 3\nTICKS: 60\nNODE: counter\n", "calm"))
 
     def without_time(route: Route) -> None:

@@ -28,7 +28,7 @@ def press(page: Page, button: str) -> None:
     page.get_by_role("button", name=button, exact=True).click()
 
 
-def test_a_lesson_to_its_end_then_a_branch_and_back(open_page: OpenPage) -> None:
+def test_lesson_can_be_completed_left_for_the_workbench_and_resumed(open_page: OpenPage) -> None:
     page = open_page("/learn", **STILL)
     link = page.get_by_role("link", name=re.compile("A quorum is lost"))
     expect(link).to_be_visible()
@@ -118,7 +118,7 @@ def test_properties_follow_the_cursor_and_link_to_their_first_violation(
     expect(row).to_contain_text("holds")
 
 
-def test_a_detective_case_from_the_start_page_to_the_violated_guarantee(
+def test_detective_lesson_finds_and_shows_the_violated_guarantee(
     open_page: OpenPage,
 ) -> None:
     page = open_page("/", **STILL)
@@ -146,7 +146,7 @@ def test_a_detective_case_from_the_start_page_to_the_violated_guarantee(
     expect(reason).to_contain_text("Right.")
 
 
-def test_a_custom_story_is_a_file_and_a_link(
+def test_custom_story_can_be_loaded_from_a_file_and_shared_as_a_link(
     open_page: OpenPage, run_at: Callable[..., str], address: str, tmp_path: Path
 ) -> None:
     page = open_page(f"{run_at(0, SMALL, 'small')}?story=1", **STILL)
@@ -172,7 +172,7 @@ def test_a_custom_story_is_a_file_and_a_link(
     expect_text(page, "monday.toml")
 
 
-def test_a_lesson_shows_the_panels_that_it_names(open_page: OpenPage, tmp_path: Path) -> None:
+def test_lesson_step_shows_its_highlighted_panels(open_page: OpenPage, tmp_path: Path) -> None:
     file = tmp_path / "panels.toml"
     file.write_text(
         f'title = "Panels"\nsummary = "All."\nminutes = 1\nscenario = """{SMALL}"""\n'
@@ -188,7 +188,9 @@ def test_a_lesson_shows_the_panels_that_it_names(open_page: OpenPage, tmp_path: 
     expect(card.get_by_role("button", name="Crash")).to_be_enabled()
 
 
-def test_a_story_is_edited_where_it_stands(open_page: OpenPage, run_at: Callable[..., str]) -> None:
+def test_story_can_be_edited_in_place_and_shared(
+    open_page: OpenPage, run_at: Callable[..., str]
+) -> None:
     page = open_page(f"{run_at(0, f'{SMALL}AT 20 CREATE tea hot', 'small')}?story=1", **STILL)
     arrive(page, "Four peers")
     page.get_by_role("heading", level=1).click()

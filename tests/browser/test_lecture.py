@@ -61,7 +61,9 @@ def address(tmp_path: Path) -> Iterator[str]:
         yield found
 
 
-def test_a_class_guesses_and_takes_the_lesson_home(open_page: OpenPage, address: str) -> None:
+def test_students_vote_by_phone_and_open_the_lesson_from_a_short_link(
+    open_page: OpenPage, address: str
+) -> None:
     wall = open_page("/learn", reduced_motion="reduce")
     expect(wall.get_by_role("main")).to_be_visible()
     wall.evaluate(DROP, LESSON)
@@ -69,7 +71,7 @@ def test_a_class_guesses_and_takes_the_lesson_home(open_page: OpenPage, address:
     wall.get_by_role("textbox", name="Token").fill("secret")
     wall.keyboard.press("Enter")
     path = str(wall.locator("[data-address]").get_attribute("href")).removeprefix(address)
-    phones = [open_page(one, viewport=PHONE) for one in (path, path, "/join")]
+    phones = [open_page(url, viewport=PHONE) for url in (path, path, "/join")]
     phones[2].get_by_label("The code").fill(path.removeprefix("/join/").upper())
     phones[2].keyboard.press("Enter")
     expect(wall.get_by_text("3 phones joined")).to_be_visible()

@@ -175,7 +175,7 @@ def replay(page: Page) -> None:
     page.get_by_role("button", name="Open the workbench here").click()
 
 
-def test_a_replay_is_read_only_and_shows_what_the_log_lacks(
+def test_replay_is_read_only_and_names_the_data_missing_from_the_log(
     open_page: OpenPage, graded: str
 ) -> None:
     page = open_page(f"{graded}?submission=1")
@@ -213,7 +213,7 @@ def a_replay_is_played_and_paused(page: Page) -> None:
     expect(page.get_by_role("button", name="Play from here")).to_be_visible()
 
 
-def test_a_single_log_is_graded_as_the_guessed_scenario_or_another_one(
+def test_single_log_is_graded_as_the_guessed_or_a_chosen_scenario(
     open_page: OpenPage, perfect: Logs
 ) -> None:
     page = open_page("/grade")
@@ -264,7 +264,7 @@ def test_files_that_cannot_be_graded_are_rejected_with_a_reason(
 
 
 @NEEDS_MAKE
-def test_a_zip_of_zips_is_built_if_it_has_programs_and_else_read_for_logs(
+def test_nested_zip_is_graded_from_its_programs_or_else_from_its_logs(
     browser: Browser, tmp_path: Path, student: Logs
 ) -> None:
     def download(files: Logs) -> dict[str, bytes]:
@@ -346,7 +346,7 @@ def test_markup_in_logs_is_shown_as_text(page: Page, perfect: Logs) -> None:
     expect(page).not_to_have_title(re.compile("owned"))
 
 
-def test_a_class_is_a_table_that_is_sorted_filtered_and_opened(
+def test_class_table_can_be_sorted_and_filtered_and_links_to_submissions(
     open_page: OpenPage, perfect: Logs, student: Logs
 ) -> None:
     page = open_page("/")
@@ -371,7 +371,7 @@ def test_a_class_is_a_table_that_is_sorted_filtered_and_opened(
     expect(page).to_have_url(re.compile(r"/runs/log-.*tick=225"))
 
 
-def test_points_are_bars_or_a_table(page: Page, graded: str) -> None:
+def test_distribution_of_points_is_shown_as_bars_or_a_table(page: Page, graded: str) -> None:
     visit(page, graded)
     bars = page.get_by_role("list", name=re.compile("^Points, "))
     expect(bars.get_by_role("listitem")).to_have_count(10)
@@ -381,7 +381,7 @@ def test_points_are_bars_or_a_table(page: Page, graded: str) -> None:
     expect(page.get_by_role("row", name=re.compile("^eve "))).to_contain_text("no logs")
 
 
-def test_a_strict_grade_above_the_official_one_is_explained(page: Page) -> None:
+def test_strict_grade_above_the_official_grade_is_explained(page: Page) -> None:
     log = DebugLog(store=False)
     run(load_scenario(shipped()["singlefailure"]), observers=[log])
     visit(page, "/grade")
@@ -392,7 +392,7 @@ def test_a_strict_grade_above_the_official_one_is_explained(page: Page) -> None:
     expect_text(page, "Why can Strict give more points?")
 
 
-def test_the_rubrics_are_never_mixed(page: Page, graded: str) -> None:
+def test_each_rubric_tab_shows_only_its_own_checks(page: Page, graded: str) -> None:
     visit(page, f"{graded}?submission=2")
     expect(page.locator('[data-check^="strict."]')).to_have_count(0)
     page.get_by_role("tab", name="Official").focus()
@@ -431,7 +431,9 @@ def test_deleted_logs_are_reported_with_a_link_to_the_upload(page: Page) -> None
     expect(page.get_by_role("heading", name="What can be graded")).to_be_visible()
 
 
-def test_axe_finds_nothing_serious_on_graded_logs(open_page: OpenPage, graded: str) -> None:
+def test_graded_logs_have_no_serious_accessibility_violations(
+    open_page: OpenPage, graded: str
+) -> None:
     page = open_page("/grade")
     expect(page.get_by_role("heading", name="What can be graded")).to_be_visible()
     assert serious_in_both_themes(page) == []

@@ -41,7 +41,7 @@ def findings(page):
     return page.evaluate(ALL_FINDINGS)
 
 
-def test_a_dropped_conf_plays_to_its_verdict(open_page):
+def test_dropped_conf_runs_to_its_verdict(open_page):
     main_job.drops_a_conf_and_sees_it_pass(open_page("/", **STILL))
 
 
@@ -57,7 +57,7 @@ def test_an_early_grade_that_arrives_late_does_not_replace_the_verdict(open_page
 
 
 @pytest.mark.slow
-def test_untouched_it_plays_to_its_verdict_too_and_a_crash_goes_on_from_there(open_page):
+def test_run_reaches_its_verdict_without_input_and_continues_after_a_crash(open_page):
     page = open_page("/", **STILL)
     main_job.drops_a_conf_and_sees_it_pass(page, hurry=False)
 
@@ -81,7 +81,7 @@ def test_untouched_it_plays_to_its_verdict_too_and_a_crash_goes_on_from_there(op
     ).to_be_visible()
 
 
-def test_two_clicks_fail_a_check_and_why_names_them(open_page, post):
+def test_crashing_two_replicas_fails_a_check_and_why_names_the_crashes(open_page, post):
     page = open_page(f"/runs/{post('/runs', main_job.BEFORE_THE_READ)['id']}", **STILL)
     expect(page.locator("[data-total]")).to_have_text("40 points to be won")
     main_job.crashes_two_replicas_and_asks_why(page)
@@ -89,7 +89,7 @@ def test_two_clicks_fail_a_check_and_why_names_them(open_page, post):
 
 
 @pytest.mark.slow
-def test_each_line_leads_to_its_tick_and_each_part_can_be_enlarged(open_page, post):
+def test_events_link_to_their_tick_and_cause_and_panels_can_be_enlarged(open_page, post):
     run = post("/runs", {"scenario": "read", "tick": 260, "paused": True})["id"]
     page = open_page(f"/runs/{run}", color_scheme="dark", **STILL)
     expect(page.locator("[data-total]")).to_have_text("12 points so far")
@@ -115,7 +115,7 @@ def test_each_line_leads_to_its_tick_and_each_part_can_be_enlarged(open_page, po
 
 
 @pytest.mark.slow
-def test_a_rewound_run_is_broken_by_one_click_and_undone_by_another(open_page, run_at):
+def test_rewound_run_accepts_a_crash_an_undo_and_an_operation(open_page, run_at):
     page = open_page(run_at(200, "MAX_NNB: 3\nTICKS: 400\n", "three") + "?tick=50", **STILL)
     expect(page.locator("[data-property=consistency]")).to_be_in_viewport(ratio=0.99)
     page.get_by_role("button", name="Crash a peer").click()
@@ -136,7 +136,7 @@ def test_a_rewound_run_is_broken_by_one_click_and_undone_by_another(open_page, r
 
 
 @pytest.mark.slow
-def test_a_run_that_has_ended_before_its_viewer_came_is_played_from_the_start(open_page, post):
+def test_finished_run_opened_with_play_is_replayed_from_the_start(open_page, post):
     run = post("/runs", {"scenario": "read", "tick": 700, "speed": 0.1})["id"]
     page = open_page(f"/runs/{run}?play", **STILL)
     expect(page.locator("[data-total]")).to_have_text("40 points to be won")
@@ -153,7 +153,7 @@ def test_the_first_screen_offers_a_file_and_the_seven_scenarios(open_page, scree
 
 
 @pytest.mark.slow
-def test_all_seven_are_graded_by_one_click_and_a_row_opens_its_run(open_page):
+def test_one_click_grades_all_course_scenarios_and_a_row_opens_its_run(open_page):
     page = open_page("/", **STILL)
     page.get_by_role("link", name="Grade all seven").click()
     expect(page.get_by_role("heading", level=1)).to_have_text("Passed: 90 + 90 points")
@@ -166,7 +166,7 @@ def test_all_seven_are_graded_by_one_click_and_a_row_opens_its_run(open_page):
 
 
 @pytest.mark.slow
-def test_every_chooser_takes_a_scenario(open_page):
+def test_every_file_chooser_accepts_a_scenario(open_page):
     page = open_page("/", **STILL)
     file = {"name": "read.conf", "mimeType": "text/plain", "buffer": main_job.READ_CONF.encode()}
     page.get_by_label("Choose logs or a zip").set_input_files(file)

@@ -54,7 +54,7 @@ def test_messages_are_shown_around_the_cursor(page: Page, read: str) -> None:
     expect(page.get_by_role("list", name="Legend")).to_contain_text("suspects")
 
 
-def test_the_filter_finds_messages_and_stays_in_the_address(page: Page, read: str) -> None:
+def test_message_filter_applies_and_is_kept_in_the_url(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=235&tab=messages")
     amount = page.get_by_text(re.compile(r"messages in ticks"))
     expect(amount).to_be_visible()
@@ -106,7 +106,9 @@ def test_the_headline_explains_why_the_read_failed(page: Page, read: str) -> Non
     expect(explanation(page)).to_have_count(0)
 
 
-def test_from_one_answer_to_the_next_the_keyboard_goes_along(page: Page, read: str) -> None:
+def test_focus_moves_to_the_next_explanation_when_a_message_is_followed(
+    page: Page, read: str
+) -> None:
     visit(page, f"{read}?tick=240&tab=messages&why=operation%3D103")
     explanation(page).get_by_role("button", name="Follow this message").first.press("Enter")
     panel = page.get_by_role("dialog", name=re.compile("message"))
@@ -171,9 +173,7 @@ def test_messages_are_explained_by_keyboard(page: Page, read: str) -> None:
     expect_tick(page, 232)
 
 
-def test_a_click_on_a_tick_moves_the_cursor_and_a_click_on_a_message_explains_it(
-    page: Page, read: str
-) -> None:
+def test_clicking_the_diagram_moves_the_cursor_or_explains_a_message(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=232&tab=messages&messages=show:read")
     expect_text(page, re.compile("^9 messages in ticks"))
     box = diagram(page).bounding_box()
@@ -200,7 +200,7 @@ def test_the_wheel_zooms_at_the_pointer_and_does_not_scroll_the_page(page: Page,
     assert page.evaluate("document.documentElement.scrollHeight <= innerHeight")
 
 
-def test_the_table_contains_the_same_messages(page: Page, read: str) -> None:
+def test_message_table_lists_the_messages_of_the_diagram(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=232&tab=messages&messages=show:read")
     option(page, "View", "Show as").click()
     table = page.get_by_role("region", name="Messages as a table")
@@ -249,7 +249,7 @@ def test_views_are_saved_as_images(open_page: OpenPage, read: str) -> None:
         assert save("This view as PNG", f"{tab}.png").startswith(b"\x89PNG")
 
 
-def test_axe_finds_nothing_serious(page: Page, read: str) -> None:
+def test_message_view_has_no_serious_accessibility_violations(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=240&tab=messages&why=operation%3D103")
     expect(explanation(page).get_by_text("root cause").first).to_be_visible()
     assert serious_in_both_themes(page, "#view") == []
@@ -289,7 +289,9 @@ def test_a_replay_of_a_log_offers_no_messages(
     expect(page.get_by_role("button", name=re.compile("^Why"))).to_have_count(0)
 
 
-def test_a_message_is_lost_by_a_click(open_page: OpenPage, run_at: RunAt) -> None:
+def test_one_click_creates_a_branch_in_which_a_message_is_lost(
+    open_page: OpenPage, run_at: RunAt
+) -> None:
     run = run_at(30, "MAX_NNB: 3\nTICKS: 60\nAT 20 CREATE tea hot VIA 1\n", "three")
     page = open_page(f"{run}?tick=25&tab=messages&why=message%3D20s1")
     page.get_by_role("button", name="Lose it").click()

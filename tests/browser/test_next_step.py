@@ -13,7 +13,9 @@ from ringscope.benchmarks.browser import ask
 from .test_access import serious
 
 
-def test_the_advice_follows_each_save_and_opens_its_moment(open_page, tmp_path: Path) -> None:
+def test_advice_updates_on_each_save_and_opens_the_run_at_the_relevant_tick(
+    open_page, tmp_path: Path
+) -> None:
     (file := tmp_path / "mine.py").write_text(DETECTOR, encoding="utf-8")
     page = open_page(viewport={"width": 1280, "height": 720})
     with serving(tmp_path / "instance", str(file)) as address:

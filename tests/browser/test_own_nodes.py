@@ -84,7 +84,7 @@ def test_a_branch_without_the_leader_is_compared(open_page: OpenPage, run_at: Ru
     expect(page.get_by_role("slider", name="role over time")).to_have_count(2)
 
 
-def test_every_fault_of_the_palette_hits_raft(
+def test_every_fault_of_the_palette_can_be_injected_into_raft(
     open_page: OpenPage, run_at: RunAt, post: Callable[..., object]
 ) -> None:
     text = RAFT.replace("MAX_NNB: 5", "MAX_NNB: 16") + "AT 55 FAIL 15\n"
@@ -136,7 +136,7 @@ def test_mistakes_in_raft_are_shown_and_found(open_page: OpenPage, tmp_path: Pat
         expect(status(page)).to_contain_text("“No term has two leaders” is false")
 
 
-def test_the_search_stays_in_sight_when_a_tablet_is_turned(
+def test_search_dialog_stays_usable_when_a_tablet_is_rotated(
     open_page: OpenPage, tmp_path: Path
 ) -> None:
     (tmp_path / "mine.py").write_bytes((NODES_DIR / "raft.py").read_bytes())
@@ -152,7 +152,9 @@ def test_the_search_stays_in_sight_when_a_tablet_is_turned(
             expect(page.locator("dialog")).to_have_count(0)
 
 
-def test_a_served_node_is_drawn_heard_graded_and_kept(open_page: OpenPage, tmp_path: Path) -> None:
+def test_served_node_is_drawn_with_its_output_and_graded(
+    open_page: OpenPage, tmp_path: Path
+) -> None:
     source = (NODES_DIR / "gossip.py").read_text(encoding="utf-8")
     source = source.replace("del self.members[peer]", "pass")
     source += """
@@ -191,7 +193,7 @@ def test_a_served_node_is_drawn_heard_graded_and_kept(open_page: OpenPage, tmp_p
         assert grade.inner_text() == "mine.py earns 35 of 90 points"
 
 
-def test_a_detector_has_no_keys_and_a_dropped_node_gets_advice(
+def test_failure_detector_shows_no_keys_and_dropping_a_py_file_gives_advice(
     open_page: OpenPage, run_at: RunAt
 ) -> None:
     page = open_page(run_at(40, "NODE: gossip\nMAX_NNB: 4\nTICKS: 50\n", "detector"))

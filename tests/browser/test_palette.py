@@ -78,7 +78,7 @@ def page(open_page: OpenPage, run_at: RunAt) -> Page:
     return open_page(run_at(130, LONG, "long"), reduced_motion="reduce")
 
 
-def test_each_form_shows_and_injects_its_line(page: Page) -> None:
+def test_each_fault_form_shows_and_injects_its_line(page: Page) -> None:
     for name, entries, line in FORMS:
         form = chosen(page, name)
         for label, text in entries.items():
@@ -88,7 +88,7 @@ def test_each_form_shows_and_injects_its_line(page: Page) -> None:
         expect_injected(page, line)
 
 
-def test_forms_are_found_and_checked(page: Page) -> None:
+def test_fault_forms_can_be_reached_and_validate_their_input(page: Page) -> None:
     run = urlsplit(page.url).path
     for tries in (
         the_list_is_one_tab_stop_with_arrow_keys,
@@ -238,7 +238,7 @@ def test_paused_and_slow_peers_are_visible_and_end_separately(
     expect(table).to_contain_text("AT 130 SLOW 6 EVERY 4")
 
 
-def test_many_cut_links_are_a_badge_that_marks_their_peers(
+def test_many_cut_links_collapse_into_a_badge_that_highlights_their_peers(
     page: Page, run_at: RunAt, post: Post
 ) -> None:
     run = run_at(40, "MAX_NNB: 160\nTICKS: 100\n", "crowd")

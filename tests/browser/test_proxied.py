@@ -50,7 +50,7 @@ def proxy(address, host=None):
 
 
 @pytest.mark.parametrize("host", ["hub.example", "localhost:5000"])
-def test_the_page_names_the_public_url(browser, address, host):
+def test_page_behind_an_unknown_proxy_suggests_the_public_url_option(browser, address, host):
     with proxy(address, host) as port:
         public = f"http://127.0.0.1:{port}{PATH}"
         with closing(Tabs(browser, public)) as tabs:
@@ -59,7 +59,7 @@ def test_the_page_names_the_public_url(browser, address, host):
             assert tabs.take_errors() == []
 
 
-def test_a_path_alone_needs_no_option(browser, address, run_at):
+def test_proxy_that_only_adds_a_path_prefix_needs_no_option(browser, address, run_at):
     with (
         proxy(address) as port,
         closing(Tabs(browser, f"http://127.0.0.1:{port}{PATH}")) as tabs,

@@ -24,7 +24,7 @@ def refuse(route: Route, status: int) -> None:
     route.fulfill(status=status, content_type="text/html", body=f"<h1>{status}</h1>nginx")
 
 
-def test_upload_that_a_proxy_refuses_is_called_too_large(tab: Page, address: str) -> None:
+def test_upload_refused_by_a_proxy_is_reported_as_too_large(tab: Page, address: str) -> None:
     tab.route("**/api/grade-log", lambda route: refuse(route, 413))
     tab.goto(address)
     with tab.expect_file_chooser() as chooser:
@@ -33,7 +33,7 @@ def test_upload_that_a_proxy_refuses_is_called_too_large(tab: Page, address: str
     expect(tab.get_by_text("too large for a proxy")).to_be_visible()
 
 
-def test_login_of_a_proxy_is_not_called_a_wrong_token(tab: Page, address: str) -> None:
+def test_proxy_login_is_not_reported_as_a_wrong_token(tab: Page, address: str) -> None:
     def check_login(route: Route) -> None:
         if "authorization" in route.request.headers:
             refuse(route, 401)

@@ -122,7 +122,7 @@ def test_random_clicks_raise_no_exception_and_get_no_refusal(open_page, run_at, 
         assert not problems, f"seed {seed}, {line}"
 
 
-def test_undo_closes_an_explanation_of_what_it_takes_back(open_page, post, run_at):
+def test_undo_closes_the_explanation_of_an_undone_operation(open_page, post, run_at):
     run = run_at(30, "MAX_NNB: 3\nTICKS: 200\nAT 20 CREATE a one\nAT 35 READ a\n")
     post(f"{run}/actions", {"line": "FAIL REPLICAS 2 a"})
     post(f"{run}/step", {"ticks": 30})
@@ -136,7 +136,7 @@ def test_undo_closes_an_explanation_of_what_it_takes_back(open_page, post, run_a
     assert refusals == []
 
 
-def test_a_search_that_is_closed_before_it_has_begun_does_not_block_the_next(open_page, run_at):
+def test_search_closed_before_starting_does_not_block_the_next_search(open_page, run_at):
     page = open_page(run_at(10, "MAX_NNB: 3\nTICKS: 60\nNODE: counter\n"))
     open_scenario(page)
     refusals, find = refusals_of(page), page.get_by_role("button", name="Find a failure").first
@@ -171,7 +171,7 @@ def test_a_branch_that_is_being_deleted_is_not_branched_from(open_page, run_at):
     assert "POST" not in asked
 
 
-def test_a_deleted_branch_leads_to_a_tick_that_its_parent_has(open_page, run_at):
+def test_deleting_a_branch_opens_its_parent_at_an_existing_tick(open_page, run_at):
     parent = run_at(30, "MAX_NNB: 3\nTICKS: 200\n")
     page = open_page(parent)
     expect_tick(page, 29)
@@ -186,7 +186,7 @@ def test_a_deleted_branch_leads_to_a_tick_that_its_parent_has(open_page, run_at)
     assert refusals == []
 
 
-def test_a_fault_is_chosen_for_the_cursor_and_not_for_the_picture_before_it(open_page, run_at):
+def test_crash_target_is_chosen_at_the_cursor_and_not_from_a_stale_snapshot(open_page, run_at):
     run = run_at(60, "MAX_NNB: 10\nTICKS: 200\n")
     page = open_page(f"{run}?peer=10")  # it has not started at tick 0
     expect_tick(page, 59)
@@ -199,7 +199,7 @@ def test_a_fault_is_chosen_for_the_cursor_and_not_for_the_picture_before_it(open
     assert refusals == []
 
 
-def test_the_key_that_crashes_says_so_if_its_peer_is_not_running(open_page, run_at):
+def test_crash_shortcut_reports_that_the_selected_peer_is_not_running(open_page, run_at):
     run = run_at(60, "MAX_NNB: 10\nTICKS: 200\n")
     page = open_page(f"{run}?peer=10")
     expect_tick(page, 59)
@@ -210,7 +210,7 @@ def test_the_key_that_crashes_says_so_if_its_peer_is_not_running(open_page, run_
     assert refusals == []
 
 
-def test_a_diagram_may_be_closed_before_it_learns_that_it_has_scrolled(open_page, run_at):
+def test_scroll_event_on_a_closed_diagram_raises_no_error(open_page, run_at):
     text, tick = RUNS["history"]
     page = open_page(f"{run_at(tick, text)}?tab=history")
     diagram = page.locator("[data-picture=history]").element_handle()
@@ -241,7 +241,7 @@ def start_search(page: Page) -> None:
     expect(page.get_by_role("dialog").get_by_role("button", name="Stop")).to_be_visible()
 
 
-def test_stop_is_no_error_for_a_search_that_has_just_ended(open_page, run_at):
+def test_stopping_a_search_that_has_just_ended_shows_no_error(open_page, run_at):
     page = open_page(run_at(10, "MAX_NNB: 3\nTICKS: 60\nNODE: counter\n"))
     start_search(page)
     problems = watch_for_problems(page)
@@ -290,7 +290,7 @@ def test_crash_a_peer_avoids_a_peer_whose_crash_is_still_pending(open_page, post
     assert injected(page) == ["AT 30 FAIL 5", "AT 30 FAIL 4"]
 
 
-def test_a_story_that_was_left_shows_no_error_of_its_editor(open_page, run_at):
+def test_story_editor_shows_no_error_after_the_story_is_left(open_page, run_at):
     page = open_page(run_at(30, "MAX_NNB: 3\nTICKS: 60\n") + "?story=1")
     # The request for the text of the story fails when the test says so.
     page.evaluate("""() => {

@@ -40,7 +40,7 @@ def copies(page: Page, state: str):
 
 
 @pytest.mark.parametrize("node", ["", "NODE: store\n"])
-def test_a_key_is_seen_to_lack_a_copy_to_be_repaired_and_to_be_lost(page, run_at, node):
+def test_ring_shows_a_missing_copy_its_repair_and_the_loss_of_the_key(page, run_at, node):
     run = run_at(160, f"{node}{COFFEE}AT 100 FAIL 6\nAT 150 FAIL REPLICAS 3 coffee\n", "coffee")
     visit(page, f"{run}?tick=115")
     caption = page.locator("[data-caption]")
@@ -58,7 +58,7 @@ def test_a_key_is_seen_to_lack_a_copy_to_be_repaired_and_to_be_lost(page, run_at
     expect(copies(page, "newest")).to_have_count(0)
 
 
-def test_each_side_of_a_split_has_its_own_ring_and_healing_joins_them(page, split):
+def test_each_side_of_a_partition_has_its_own_ring_until_healed(page, split):
     visit(page, f"{split}?tick=110")
     left, right = page.locator('[data-side="0"]'), page.locator('[data-side="1"]')
     expect(left.locator("[data-remote]")).to_have_count(5)
@@ -75,7 +75,7 @@ def test_each_side_of_a_split_has_its_own_ring_and_healing_joins_them(page, spli
     expect(status(page)).to_contain_text("answers about coffee that contradict each other")
 
 
-def test_why_takes_the_stage_beside_the_run_without_the_cause(page, split):
+def test_why_shows_the_run_beside_the_run_without_the_cause(page, split):
     visit(page, f"{split}?tick=200")
     opener = page.locator("[data-transaction][data-tone=bad]").get_by_role("button", name="Why?")
     opener.press("Enter")
@@ -136,7 +136,7 @@ def test_each_step_of_a_short_explanation_is_shown_whole(open_page, split, size)
     expect(steps.locator("[aria-current=step]")).to_be_in_viewport(ratio=1)
 
 
-def test_time_stands_still_for_as_long_as_why_is_open(page, post):
+def test_run_is_paused_while_an_explanation_is_open(page, post):
     text = COFFEE.replace("300", "10000")
     run = post("/runs", {"text": text, "tick": 70, "speed": 1})["id"]
     visit(page, f"/runs/{run}")
@@ -147,7 +147,7 @@ def test_time_stands_still_for_as_long_as_why_is_open(page, post):
     post(f"/runs/{run}/pause", {})
 
 
-def test_a_run_that_has_passed_is_made_to_fail_by_two_clicks_and_stops_there(page, post):
+def test_two_clicks_make_a_passing_run_fail_and_pause_at_the_failure(page, post):
     # The run is long, so that it does not end before a slow page has paused it.
     text = "MAX_NNB: 10\nCRUD_TEST: READ\nTICKS: 10000\n"
     run = post("/runs", {"text": text, "tick": 320, "speed": 80, "paused": True})["id"]
@@ -173,14 +173,14 @@ def test_a_run_that_has_passed_is_made_to_fail_by_two_clicks_and_stops_there(pag
     expect(status(page)).not_to_contain_text("fail")
 
 
-def test_the_last_button_of_the_player_leads_to_the_verdict(page, post):
+def test_skip_to_the_end_shows_the_verdict(page, post):
     visit(page, f"/runs/{post('/runs', {'scenario': 'read', 'tick': 110, 'speed': 0.1})['id']}")
     page.get_by_role("button", name="Skip to the end").click()
     expect(status(page)).to_contain_text("Passed: 40 of 40 points.")
     expect_tick(page, 699)
 
 
-def test_a_click_is_not_blamed_for_what_the_scenario_does(page, run_at, post):
+def test_injected_crash_is_not_blamed_for_failures_caused_by_the_scenario(page, run_at, post):
     run = run_at(100, f"{COFFEE}AT 110 FAIL 1\nAT 110 FAIL 6\nAT 112 READ coffee VIA 3\n", "by")
     post(f"{run}/actions", {"line": "FAIL 5"})
     post(f"{run}/step", {"ticks": 80})
@@ -189,7 +189,7 @@ def test_a_click_is_not_blamed_for_what_the_scenario_does(page, run_at, post):
     expect(page.locator("[data-aftermath=over]")).to_contain_text(re.compile(told))
 
 
-def test_space_after_a_click_pauses_and_presses_nothing(page, run_at, post):
+def test_space_after_a_click_pauses_without_pressing_the_button_again(page, run_at, post):
     run = run_at(70, COFFEE.replace("300", "10000"), "long")
     post(f"{run}/speed", {"speed": 0.1})  # The page pauses by itself when the crash is over.
     visit(page, run)
@@ -200,7 +200,7 @@ def test_space_after_a_click_pauses_and_presses_nothing(page, run_at, post):
     assert injected(page) == ["AT 70 FAIL 9"]
 
 
-def test_a_translated_page_stays_true(open_page, split):
+def test_page_keeps_updating_after_browser_translation(open_page, split):
     page = open_page(f"{split}?tick=2")
     expect(status(page)).to_contain_text("joining")
     page.evaluate(TRANSLATE)

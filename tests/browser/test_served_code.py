@@ -40,19 +40,19 @@ def start(served):
     return served
 
 
-def test_a_tile_plays_the_served_code(start):
+def test_scenario_tile_runs_the_served_code(start):
     expect(start.get_by_role("region", name=re.compile("Assignment"))).to_have_count(1)
     start.get_by_role("button", name="multifailure").first.click()
     expect(start.locator("[data-code]")).to_contain_text("mine.py")
 
 
-def test_so_does_a_loaded_file(start):
+def test_uploaded_scenario_runs_the_served_code(start):
     file = {"name": "own.conf", "mimeType": "text/plain", "buffer": b"MAX_NNB: 3\nTICKS: 20\n"}
     start.get_by_label("Choose a file", exact=True).set_input_files(file)
     expect(start.locator("[data-code]")).to_contain_text("mine.py")
 
 
-def test_the_grade_is_that_of_the_served_code_and_a_lost_check_leads_to_why(start):
+def test_served_code_is_graded_and_a_failed_check_links_to_its_explanation(start):
     start.get_by_role("link", name="Grade mine.py").click()
     expect(start.get_by_role("heading", level=1)).to_have_text("mine.py earns 35 of 90 points")
     lost = start.locator("[data-check='single.completeness']")
@@ -65,7 +65,7 @@ def test_the_built_in_store_can_be_chosen_and_is_named(start):
     expect(start.get_by_role("heading", level=1)).to_contain_text("The built-in store has passed")
 
 
-def test_a_demo_says_that_it_is_not_about_the_served_code(start):
+def test_fault_demo_is_labelled_as_using_the_built_in_store(start):
     start.get_by_role("radio", name="the built-in store").check()
     start.get_by_role("button", name=re.compile(r"^read\b")).first.click()
     start.get_by_role("button", name="More faults").click()
@@ -73,10 +73,10 @@ def test_a_demo_says_that_it_is_not_about_the_served_code(start):
     expect(start.get_by_role("button", name="the demo with the built-in store")).to_be_visible()
 
 
-def test_an_upload_in_place_of_a_scenario_of_the_course_is_named(start):
+def test_grade_warns_if_an_upload_replaces_a_course_scenario(start):
     def with_upload(route):
         route.fulfill(
-            json=[one | {"shipped": one["name"] != "read"} for one in route.fetch().json()]
+            json=[entry | {"shipped": entry["name"] != "read"} for entry in route.fetch().json()]
         )
 
     start.route("**/api/scenarios", with_upload)
@@ -86,6 +86,6 @@ def test_an_upload_in_place_of_a_scenario_of_the_course_is_named(start):
     start.unroute_all(behavior="wait")
 
 
-def test_without_served_code_the_start_page_says_how_to_bring_it(page):
+def test_start_page_without_served_code_shows_the_serve_command(page):
     visit(page, "/")
     expect_text(page, "ringscope serve my-mp2/")

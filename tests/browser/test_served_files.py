@@ -30,7 +30,7 @@ def address(file: Path) -> Iterator[str]:
         yield found
 
 
-def test_the_page_follows_each_save_at_its_tick(
+def test_page_reruns_a_saved_file_and_stays_at_the_same_tick(
     open_page: OpenPage, address: str, file: Path
 ) -> None:
     file.write_text(solved("store", 0), "utf-8")
@@ -57,7 +57,7 @@ def test_the_page_follows_each_save_at_its_tick(
     expect(alerts.filter(has_text="draws randomness that no seed repeats")).to_be_visible()
 
 
-def test_a_store_is_written_step_by_step(open_page: OpenPage, file: Path) -> None:
+def test_store_exercise_can_be_completed_step_by_step(open_page: OpenPage, file: Path) -> None:
     file.write_text(solved("store", 0), "utf-8")
     page = open_page("/learn")
     page.get_by_role("link", name="Write a store").click()
@@ -74,6 +74,6 @@ def test_a_store_is_written_step_by_step(open_page: OpenPage, file: Path) -> Non
     expect(page.get_by_role("link", name="Write a store")).to_contain_text("done")
 
 
-def test_without_its_file_an_exercise_says_what_to_do(open_page: OpenPage) -> None:
+def test_exercise_without_its_file_shows_the_serve_command(open_page: OpenPage) -> None:
     page = open_page("/learn/write-raft")
     expect(page.get_by_label("Serve it")).to_have_value("ringscope serve raft.py")

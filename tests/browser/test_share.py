@@ -37,7 +37,7 @@ def link(page: Page, label: str) -> str:
     return page.get_by_label(re.compile(label)).input_value()
 
 
-def test_a_link_opens_the_same_tick_and_finds_its_run_or_starts_it(
+def test_shared_link_opens_the_same_tick_and_recreates_a_deleted_run(
     open_page: OpenPage, run_at: RunAt, address: str
 ) -> None:
     run = run_at(200, STORY, "story")

@@ -70,7 +70,9 @@ js.Worker.new("data:text/javascript,Promise.allSettled([import('PROBE'), fetch('
 
 
 @pytest.mark.release
-def test_a_visitor_needs_no_server(browser: Browser, static_site: Path, tmp_path: Path) -> None:
+def test_static_site_works_without_a_server(
+    browser: Browser, static_site: Path, tmp_path: Path
+) -> None:
     is_told_why_nothing_starts(browser, static_site)
     size = {"width": 1280, "height": 720}
     with browser.new_context(viewport=size, reduced_motion="reduce") as context:

@@ -12,7 +12,7 @@ from ringscope.benchmarks.site import READY, ask_engine, static_host
 
 @pytest.mark.release
 @since_0_8
-def test_all_that_the_browser_kept_and_all_links_open(release, browser, static_site):
+def test_browser_storage_and_links_of_an_older_site_still_open(release, browser, static_site):
     kept = json.loads(gzip.decompress((release.folder / "site-storage.json.gz").read_bytes()))
     with static_host(static_site) as (address, _):
         state = {"cookies": [], "origins": [kept | {"origin": address.removesuffix("/course/")}]}

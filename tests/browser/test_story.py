@@ -28,7 +28,9 @@ AT 51 READ tea VIA 1
 """
 
 
-def test_a_story_to_the_workbench_and_back_by_keyboard(open_page: OpenPage, run_at: RunAt) -> None:
+def test_keyboard_switches_between_story_and_workbench_at_the_same_tick(
+    open_page: OpenPage, run_at: RunAt
+) -> None:
     page = open_page(f"{run_at(0, READ, 'read')}?story=1", **STILL)
     heading = page.get_by_role("heading", level=1)
     expect(heading).to_have_text("Ten peers have found each other.")
@@ -52,7 +54,7 @@ def test_a_story_to_the_workbench_and_back_by_keyboard(open_page: OpenPage, run_
     expect_text(page, "tick 175", exact=True)
 
 
-def test_try_it_yourself_then_crash_restart_and_back_to_the_story(
+def test_suggested_crash_and_restart_work_and_back_returns_to_the_story(
     open_page: OpenPage, run_at: RunAt
 ) -> None:
     text = shipped()["two-crashes"].read_text()
@@ -105,7 +107,9 @@ def test_labels_stay_inside_the_picture(open_page: OpenPage, run_at: RunAt, font
         assert page.evaluate(CUT_OFF) == [], size
 
 
-def test_the_run_plays_before_a_guess_is_marked(open_page: OpenPage, run_at: RunAt) -> None:
+def test_story_shows_the_outcome_before_marking_the_right_answer(
+    open_page: OpenPage, run_at: RunAt
+) -> None:
     page = open_page(f"{run_at(0, LOST, 'lost')}?story=1")
     expect(page.get_by_text("The end", exact=True)).to_have_count(1)
     page.keyboard.press("g")
@@ -124,7 +128,7 @@ def test_the_run_plays_before_a_guess_is_marked(open_page: OpenPage, run_at: Run
         {"color_scheme": "dark", "viewport": {"width": 390, "height": 844}, **STILL},
     ],
 )
-def test_axe_finds_nothing_serious_in_a_story(
+def test_story_has_no_serious_accessibility_violations(
     open_page: OpenPage, run_at: RunAt, look: dict[str, object]
 ) -> None:
     page = open_page(f"{run_at(0, LOST, 'lost')}?story=1", **look)

@@ -38,7 +38,7 @@ def test_all_checks_are_listed_from_the_first_tick_and_the_page_does_not_scroll(
     assert page.evaluate("document.documentElement.scrollHeight <= innerHeight")
 
 
-def test_a_click_on_an_undecided_check_plays_until_it_is_decided(page, run_at):
+def test_clicking_an_undecided_check_runs_to_the_deciding_tick(page, run_at):
     visit(page, run_at(1, conf("read")))
     page.locator('[data-check="read.2"]').click()
     expect_tick(page, 225)
@@ -46,7 +46,7 @@ def test_a_click_on_an_undecided_check_plays_until_it_is_decided(page, run_at):
     expect(part(page, "grade").locator("[aria-current]")).to_contain_text("must fail")
 
 
-def test_a_guarantee_that_is_recovering_says_when_it_is_due(page, run_at):
+def test_recovering_guarantee_shows_its_deadline(page, run_at):
     visit(page, run_at(56, "MAX_NNB: 6\nTICKS: 200\nSEED: 1\nAT 50 FAIL 3\n"))
     row = page.locator("[data-property=completeness]")
     expect(row).to_have_attribute("aria-current", "step")
@@ -57,7 +57,7 @@ def test_a_guarantee_that_is_recovering_says_when_it_is_due(page, run_at):
 
 
 @pytest.mark.parametrize("viewport", [LAPTOP, PHONE], ids=["laptop", "phone"])
-def test_events_keeps_the_faults_and_counts_what_it_hides(page, post, run_at, viewport):
+def test_events_panel_keeps_faults_visible_and_counts_hidden_events(page, post, run_at, viewport):
     page.set_viewport_size(viewport)
     path = run_at(140, conf("singlefailure"))
     post(f"{path}/actions", {"line": "PARTITION HALVES"})
@@ -73,7 +73,7 @@ def test_events_keeps_the_faults_and_counts_what_it_hides(page, post, run_at, vi
     expect(page.get_by_role("list", name="Events").get_by_role("listitem")).to_have_count(total)
 
 
-def test_events_shows_more_lines_in_a_higher_window(page, run_at):
+def test_events_panel_shows_more_lines_in_a_taller_window(page, run_at):
     page.set_viewport_size(LAPTOP)
     visit(page, run_at(400, conf("read")))
     more = part(page, "events").get_by_role("button", name="more events")
@@ -99,7 +99,7 @@ RED_TICKS = """async (ticks) => {
 
 
 @pytest.mark.parametrize("name", [*TESTS["mp1"], *TESTS["mp2"]])
-def test_no_untouched_scenario_of_the_course_is_ever_red(page, run_at, name):
+def test_unmodified_course_scenario_never_shows_a_failure(page, run_at, name):
     visit(page, run_at(700, conf(name)))
     expect(status(page)).to_contain_text("Passed")
     # A headline about an operation lasts ten ticks, and nothing happens after tick 320.
@@ -120,20 +120,22 @@ def test_a_membership_test_shows_who_has_noticed_the_crash(page, run_at):
 
 
 @pytest.mark.parametrize(("crash", "captions"), [(1, 0), (30, 1)])
-def test_no_member_has_removed_a_peer_that_it_may_never_have_listed(page, run_at, crash, captions):
+def test_removal_caption_is_omitted_for_a_peer_that_crashed_while_joining(
+    page, run_at, crash, captions
+):
     visit(page, run_at(80, f"MAX_NNB: 10\nTICKS: 100\nAT {crash} FAIL 3\n"))
     expect(page.locator("[data-picture=ring]")).to_be_visible()
     expect(page.locator("[data-caption]", has_text="have removed it")).to_have_count(captions)
 
 
-def test_replicas_that_confirm_a_write_without_storing_it_have_answered(page, run_at):
+def test_replicas_that_confirm_a_write_without_storing_are_drawn_as_replied(page, run_at):
     visit(page, run_at(63, CONFIRMED))
     expect(page.locator("[data-mark=vote][data-legend=replied]")).to_have_count(3)
     expect(page.locator("[data-cells]").get_by_text("mint @10")).to_have_count(3)
     expect(page.locator("[data-property=assumptions]")).to_contain_text("run is outside")
 
 
-def test_answers_that_are_sent_have_yet_to_arrive(page, run_at):
+def test_caption_says_that_sent_answers_have_not_arrived_yet(page, run_at):
     visit(page, run_at(152, conf("read")))
     expect(page.locator("[data-caption]")).to_contain_text("until their answers arrive")
 
@@ -181,13 +183,13 @@ def test_the_run_without_the_cause_shows_how_its_operation_ends(page, post, run_
     expect(other).to_contain_text(re.compile("timed out.*later, at tick 235", re.DOTALL))
 
 
-def test_a_wait_of_the_store_names_the_peers(page, run_at):
+def test_events_panel_names_the_peers_that_the_store_waits_for(page, run_at):
     lines = "AT 30 CREATE a b\nAT 50 FAIL 2\nAT 50 FAIL 3\n"
     visit(page, run_at(100, f"MAX_NNB: 3\nTICKS: 200\nSEED: 1\n{lines}"))
     expect(part(page, "events")).to_contain_text("The store waits for peers 2 and 3")
 
 
-def test_fault_forms_can_be_injected_as_they_open(page, run_at):
+def test_fault_forms_can_be_submitted_with_their_default_values(page, run_at):
     warnings = []
     page.on("console", lambda message: message.type == "warning" and warnings.append(message.text))
     visit(page, f"{run_at(121, conf('read'))}?panel=faults")
@@ -202,7 +204,7 @@ def test_fault_forms_can_be_injected_as_they_open(page, run_at):
     assert warnings == []
 
 
-def test_the_ghost_is_listed_but_crashed_and_its_carrier_is_named(open_page):
+def test_gossip_lesson_marks_a_crashed_but_listed_peer_and_names_the_gossip(open_page):
     page = open_page("/learn/paper-gossip", reduced_motion="reduce")
     open_step(page, "paper-gossip", 3)
     expect(page.locator('[data-ghost="1 4"]')).to_be_visible()
@@ -225,7 +227,7 @@ def test_the_cassandra_lesson_shows_the_stale_read_and_the_losing_timestamp(open
     expect(picture.locator("[data-mark=skews]")).to_have_text("-50")
 
 
-def test_a_new_lecture_begins_a_finished_lesson_again_but_a_reload_does_not(open_page):
+def test_new_lecture_restarts_a_finished_lesson_but_a_reload_does_not(open_page):
     page = open_page("/learn/joining", reduced_motion="reduce")
     open_step(page, "joining", 5)
     heading = page.get_by_role("heading", level=1)

@@ -39,7 +39,7 @@ def test_the_grade_follows_the_cursor(open_page: OpenPage, run_at: RunAt) -> Non
     expect(points).to_have_text("40 of 40 points")
 
 
-def test_keys_jump_to_marks_by_kind(page: Page, run_at: RunAt) -> None:
+def test_number_keys_jump_to_timeline_marks_by_kind(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(200, STORY, "story") + "?tick=0")
     expect_tick(page, 0)
     expect(page.locator("[data-peer]")).to_have_count(10)
@@ -80,7 +80,7 @@ def test_the_keys_of_a_presenter_jump_to_marks(
     expect(page.locator("button.play")).to_have_accessible_name("Play from here")
 
 
-def test_the_help_lists_every_key(page: Page, run_at: RunAt) -> None:
+def test_help_lists_the_keyboard_shortcuts(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(10))
     expect(page.locator("[data-peer]")).to_have_count(10)
     page.locator("body").press("?")
@@ -90,7 +90,7 @@ def test_the_help_lists_every_key(page: Page, run_at: RunAt) -> None:
         assert key in names
 
 
-def test_speed_can_be_changed_by_keys(page: Page, run_at: RunAt) -> None:
+def test_speed_can_be_changed_by_keyboard(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(10))
     expect(page.locator("[data-peer]")).to_have_count(10)
     speed = page.get_by_label("Speed")
@@ -102,9 +102,7 @@ def test_speed_can_be_changed_by_keys(page: Page, run_at: RunAt) -> None:
     expect(speed).to_have_value("20")
 
 
-def test_each_key_counts_that_comes_before_the_server_has_answered(
-    page: Page, run_at: RunAt
-) -> None:
+def test_every_key_press_counts_even_before_the_server_answers(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(10))
     speed = page.get_by_label("Speed")
     expect(speed).to_have_value("0")

@@ -168,7 +168,9 @@ LESSONS_WITH_OPERATIONS = [
 ]
 
 
-@pytest.mark.parametrize("name", [*SOURCES, *(f"lesson {one}" for one in LESSONS_WITH_OPERATIONS)])
+@pytest.mark.parametrize(
+    "name", [*SOURCES, *(f"lesson {lesson}" for lesson in LESSONS_WITH_OPERATIONS)]
+)
 def test_the_ring_agrees_with_the_events_at_every_tick_with_an_operation(page, run_at, name):
     scenario = scenario_of(name)
     truths, _, shown = play(scenario)
@@ -198,7 +200,7 @@ def test_each_step_of_a_lesson_agrees_with_the_events(open_page, name):
     truths, operations, _ = play(rs.load(lesson.conf))
     page = open_page(f"/learn/{name}", reduced_motion="reduce")
     for index, step in enumerate(lesson.steps):
-        named = {one.kind: one.what for one in reversed(step.highlights)}
+        named = {highlight.kind: highlight.what for highlight in reversed(step.highlights)}
         if step.hunt or "view" in named:
             continue
         open_step(page, name, index)

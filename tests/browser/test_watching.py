@@ -70,7 +70,9 @@ def test_a_finished_run_can_be_rewound_or_run_again(page: Page, run_at: RunAt) -
     expect(page.get_by_label("Seed", exact=True)).to_have_value("7")
 
 
-def test_a_check_explains_itself_and_moves_the_cursor(page: Page, run_at: RunAt) -> None:
+def test_clicking_a_check_shows_its_evidence_and_moves_the_cursor(
+    page: Page, run_at: RunAt
+) -> None:
     run = run_at(300, READ, "read")
     visit(page, run)
     check = page.locator('[data-check="read.3.1"]')
@@ -91,7 +93,7 @@ def test_a_check_explains_itself_and_moves_the_cursor(page: Page, run_at: RunAt)
     expect(first).to_contain_text("READ OPERATION")
 
 
-def test_an_undecided_check_has_not_passed(page: Page, run_at: RunAt) -> None:
+def test_undecided_checks_are_shown_as_pending_without_points(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(120, READ, "read"))
     undecided = page.locator("li.pending", has=page.locator("[data-check]"))
     expect(undecided).to_have_count(6)
@@ -138,17 +140,17 @@ def test_a_reload_shows_the_same_snapshot(page: Page, run_at: RunAt) -> None:
 def test_two_pages_show_the_same_run(open_page: OpenPage, run_at: RunAt, post: Post) -> None:
     run = run_at(100, LONG, "long")
     post(f"{run}/speed", {"speed": 5})
-    one, two = open_page(run), open_page(run)
-    one.get_by_role("button", name="Play", exact=True).click()
-    expect_state(two, "running")
-    two.wait_for_function("() => +document.querySelector('[data-tick]').dataset.tick > 110")
-    two.get_by_role("region", name="Timeline").get_by_role("button", name="Pause").click()
-    expect_state(one, "paused")
+    first, second = open_page(run), open_page(run)
+    first.get_by_role("button", name="Play", exact=True).click()
+    expect_state(second, "running")
+    second.wait_for_function("() => +document.querySelector('[data-tick]').dataset.tick > 110")
+    second.get_by_role("region", name="Timeline").get_by_role("button", name="Pause").click()
+    expect_state(first, "paused")
     # the last frame may arrive after the state "paused": get the tick from the server
-    at = one.evaluate("run => fetch('/api' + run).then((r) => r.json()).then((i) => i.tick)", run)
-    expect_snapshot(one, at - 1)
-    expect_snapshot(two, at - 1)
-    assert peers(one) == peers(two)
+    at = first.evaluate("run => fetch('/api' + run).then((r) => r.json()).then((i) => i.tick)", run)
+    expect_snapshot(first, at - 1)
+    expect_snapshot(second, at - 1)
+    assert peers(first) == peers(second)
 
 
 def test_an_unknown_run_or_address_is_reported_with_a_link(open_page: OpenPage) -> None:

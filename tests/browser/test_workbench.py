@@ -26,7 +26,9 @@ DIAMETER = """peer => {
 }"""
 
 
-def test_a_finished_run_is_summed_up_zoomed_and_goes_on(open_page: OpenPage, post: Post) -> None:
+def test_finished_run_is_summarized_and_can_be_zoomed_and_continued(
+    open_page: OpenPage, post: Post
+) -> None:
     run = post("/runs", {"scenario": "read", "paused": True, "tick": 700, "speed": 5})["id"]
     page = open_page(
         f"/runs/{run}",
@@ -89,14 +91,14 @@ def read_at(post: Post, tick: int) -> str:
 
 
 @pytest.mark.parametrize("tick", [160, 236, 699])
-def test_little_is_in_sight(page: Page, post: Post, tick: int) -> None:
+def test_workbench_limits_how_much_is_visible_at_once(page: Page, post: Post, tick: int) -> None:
     visit(page, read_at(post, tick))
     expect(page.locator("[data-total]")).to_be_visible()
     expect(part(page, "events")).to_contain_text("Read of banut")
     expect_little_in_sight(page)
 
 
-def test_a_cell_of_a_notebook_has_room_for_all_parts(page: Page, post: Post) -> None:
+def test_all_panels_fit_into_a_notebook_cell(page: Page, post: Post) -> None:
     page.set_viewport_size({"width": 900, "height": 640})
     visit(page, read_at(post, 236))
     for name in "members", "events", "grade":
@@ -107,7 +109,7 @@ def test_a_cell_of_a_notebook_has_room_for_all_parts(page: Page, post: Post) -> 
     ("tab", "key", "title", "text"),
     [("operations", "o", "Events", "Read of banut"), ("guarantees", "u", "Grade", "Durability")],
 )
-def test_operations_and_guarantees_keep_their_addresses_and_keys(
+def test_operations_and_guarantees_open_by_url_and_by_shortcut(
     page: Page, post: Post, tab: str, key: str, title: str, text: str
 ) -> None:
     visit(page, f"{read_at(post, 236)}?tick=160&tab={tab}")
@@ -120,12 +122,12 @@ def test_operations_and_guarantees_keep_their_addresses_and_keys(
     expect(view).to_contain_text(text)
 
 
-def test_a_filter_lists_the_operations_of_a_crowd_one_by_one(page: Page, post: Post) -> None:
+def test_filter_lists_grouped_operations_individually(page: Page, post: Post) -> None:
     visit(page, f"{read_at(post, 160)}?tab=operations&find=create")
     expect(page.locator("[data-transaction]")).to_have_count(100)
 
 
-def test_the_network_cannot_be_split_before_it_has_two_members(page: Page, post: Post) -> None:
+def test_split_button_is_disabled_with_fewer_than_two_members(page: Page, post: Post) -> None:
     visit(page, f"{read_at(post, 20)}?tick=0")
     split = page.get_by_role("button", name="Split network")
     expect(split).to_be_disabled()

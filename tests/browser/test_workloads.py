@@ -10,7 +10,7 @@ from .test_access import serious
 COUNTER = "NODE: counter\nMAX_NNB: 3\nTICKS: 200\nAT 10 ADD 3 VIA 1\nAT 30 READ VIA 2\n"
 
 
-def test_a_counter_is_added_to_and_read(
+def test_counter_operations_can_be_sent_and_appear_in_the_history(
     open_page: Callable[..., Page], run_at: Callable[..., str]
 ) -> None:
     page = open_page(run_at(50, COUNTER, "counter"))
@@ -29,7 +29,7 @@ def test_a_counter_is_added_to_and_read(
     assert serious(page) == []
 
 
-def test_a_level_is_chosen_by_mouse_and_keyboard(
+def test_consistency_level_is_chosen_by_mouse_and_keyboard(
     open_page: Callable[..., Page], run_at: Callable[..., str]
 ) -> None:
     page = open_page(run_at(20, "NODE: cassandra\nMAX_NNB: 5\nTICKS: 200\n", "levels"))

@@ -117,7 +117,7 @@ def test_the_main_job_why_and_a_lesson_in_a_browser(server):
             main_job.drops_a_conf_and_sees_it_pass(tabs.open("/", **still))
             run = server.post("/runs", **main_job.BEFORE_THE_READ)["id"]
             main_job.crashes_two_replicas_and_asks_why(tabs.open(f"/runs/{run}", **still))
-            test_learn.test_a_lesson_to_its_end_then_a_branch_and_back(tabs.open)
+            test_learn.test_lesson_can_be_completed_left_for_the_workbench_and_resumed(tabs.open)
             assert tabs.take_errors() == []
 
     # A thread has room for one Playwright, and this one may hold that of tests/browser.
