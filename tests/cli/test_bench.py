@@ -46,13 +46,15 @@ def test_json_is_one_object_with_ratios_and_figures(invoke: Invoke, application:
     value = json.loads(line)
     assert value.keys() == {"ratios", "figures", "machine", "missing", "quick", "ringscope"}
     assert value["ratios"].keys() == {"scenario.10"}
-    assert [one["why"] for one in value["missing"]] == [suite.LEFT_OUT]
-    ratio = next(one for one in value["figures"] if one["name"] == "ratio.scenario.10")
+    assert [skipped["why"] for skipped in value["missing"]] == [suite.LEFT_OUT]
+    ratio = next(
+        measured for measured in value["figures"] if measured["name"] == "ratio.scenario.10"
+    )
     assert ratio["median"] == value["ratios"]["scenario.10"]
     assert ratio["target"] == "at least 4"
     assert ratio["repeats"] == 6
-    for one in value["figures"]:
-        assert one.keys() == {
+    for measured in value["figures"]:
+        assert measured.keys() == {
             "name", "unit", "median", "low", "high", "repeats", "note", "target", "met",
         }  # fmt: skip
 
@@ -74,7 +76,7 @@ def test_stdout_is_for_results_only(invoke: Invoke) -> None:
 
 
 @pytest.mark.slow
-def test_plots_are_drawn_where_wanted(
+def test_plots_option_chooses_the_output_folder(
     invoke: Invoke, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(document, "draw", lambda results, folder: [folder / "growth.svg"])
@@ -96,7 +98,7 @@ def test_plots_are_drawn_where_wanted(
         (["--turns", "many"], "must be a whole number, found 'many'"),
     ],
 )
-def test_bad_input_exits_with_2_and_a_sentence(
+def test_bad_input_exits_with_2_and_an_error_message(
     arguments: list[str], complaint: str, invoke: Invoke
 ) -> None:
     result = invoke(*arguments)
@@ -112,14 +114,18 @@ def test_a_program_that_is_not_the_reference_is_refused(invoke: Invoke, applicat
     assert result.output == "Error: the reference ended with exit code 9 at 10 peers\n"
 
 
-def test_the_second_program_must_do_all_creates(invoke: Invoke, application: Path) -> None:
+def test_reference_9000_is_refused_if_built_with_fewer_creates(
+    invoke: Invoke, application: Path
+) -> None:
     arguments = ["--reference", str(application), "--reference-9000", str(application)]
     result = invoke(*arguments)
     assert result.exit_code == 2
     assert "has logged only 100 creates, so it was not built with 9000" in result.output
 
 
-def test_the_size_can_be_chosen(invoke: Invoke, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_options_choose_the_benchmark_scale(
+    invoke: Invoke, monkeypatch: pytest.MonkeyPatch
+) -> None:
     scales = []
 
     def remember(names: object, scale: Scale, *_: object) -> BenchmarkResults:
@@ -133,7 +139,7 @@ def test_the_size_can_be_chosen(invoke: Invoke, monkeypatch: pytest.MonkeyPatch)
     assert scales == [FULL, TINY, replace(FULL, repeats=3, turns=9, waits=9)]
 
 
-def test_a_document_gets_its_figures_and_another_installation_what_compares(
+def test_document_and_against_options_select_their_benchmarks(
     invoke: Invoke, application: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     asked, nothing = [], suite.run_suite((), TINY)
@@ -153,7 +159,7 @@ def test_a_document_gets_its_figures_and_another_installation_what_compares(
     assert set(document.NEEDED) <= suite.BENCHMARKS.keys()
 
 
-def test_a_missed_target_is_told_but_is_no_failure(
+def test_missed_target_is_reported_but_exits_with_0(
     invoke: Invoke, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     machine = Machine(2, 8.0, "a processor", "Linux", "3.11.7", "2.4.6", compiled=False)
@@ -185,8 +191,8 @@ def test_an_interrupt_leaves_no_scratch_files(
     (tmp_path / "scratch").mkdir()
     monkeypatch.setattr("tempfile.tempdir", str(tmp_path / "scratch"))
 
-    def interrupted(one: Bench) -> None:
-        one.folder("begun")
+    def interrupted(benchmark: Bench) -> None:
+        benchmark.folder("begun")
         raise KeyboardInterrupt
 
     monkeypatch.setitem(suite.BENCHMARKS, "scenario", (interrupted, ""))

@@ -19,7 +19,7 @@ from ringscope.simulation.inputs import RunInputs
 
 
 @pytest.mark.slow
-def test_grade_of_the_seven_as_json(invoke: Invoke) -> None:
+def test_grade_prints_the_report_of_all_course_scenarios_as_json(invoke: Invoke) -> None:
     result = invoke("grade", "--json")
     assert result.exit_code == 0
     [line] = result.output.splitlines()
@@ -76,7 +76,7 @@ def test_lost_check_is_explained_once(invoke: Invoke, losing: Path) -> None:
     assert verdict == "Failed (0 of 3 points)."
 
 
-def test_table_has_the_checks_that_passed(invoke: Invoke, small: Path) -> None:
+def test_table_option_also_lists_passed_checks(invoke: Invoke, small: Path) -> None:
     assert "create.1" not in invoke("grade", str(small)).output
     *table, verdict = invoke("grade", str(small), "--table").output.splitlines()
     assert ("create.1" in "".join(table), verdict) == (True, "Passed (3 of 3 points).")
@@ -87,7 +87,9 @@ def test_one_json_line_per_seed(invoke: Invoke, small: Path) -> None:
     assert [json.loads(line)["seed"] for line in lines] == [4, 5, 6]
 
 
-def test_files_with_different_seeds_need_one(invoke: Invoke, small: Path, losing: Path) -> None:
+def test_files_with_different_seeds_need_the_seed_option(
+    invoke: Invoke, small: Path, losing: Path
+) -> None:
     assert "with --seed" in invoke("grade", str(small), str(losing)).stderr
     assert invoke("grade", str(small), str(losing), "--seed", "1", "--json").exit_code == 1
 
@@ -95,12 +97,12 @@ def test_files_with_different_seeds_need_one(invoke: Invoke, small: Path, losing
 @pytest.mark.parametrize(
     ("text", "seeds"), [("1-3", [1, 2, 3]), (" 7 - 7 ", [7]), ("5", [5]), ("0-0", [0])]
 )
-def test_number_ranges(text: str, seeds: list[int]) -> None:
+def test_number_range_parses_ranges_and_single_numbers(text: str, seeds: list[int]) -> None:
     assert list(number_range(text)) == seeds
 
 
 @pytest.mark.slow
-def test_many_processes_give_what_one_gives(small: Path) -> None:
+def test_parallel_grading_prints_the_same_as_a_single_process(small: Path) -> None:
     arguments = ("grade", str(small), "--json", "--seeds", f"1-{grade.WORTH_PROCESSES}")
     alone, shared = process(*arguments, "--jobs", "1"), process(*arguments, "--jobs", "2")
     assert alone.returncode == shared.returncode == 0
@@ -109,7 +111,9 @@ def test_many_processes_give_what_one_gives(small: Path) -> None:
     assert shared.stderr == ""
 
 
-def test_the_default_is_the_course(invoke: Invoke, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_grade_defaults_to_the_course_scenarios(
+    invoke: Invoke, monkeypatch: pytest.MonkeyPatch
+) -> None:
     seen: list[str] = []
 
     def remember(
@@ -123,7 +127,7 @@ def test_the_default_is_the_course(invoke: Invoke, monkeypatch: pytest.MonkeyPat
     assert tuple(seen) == COURSE_SCENARIOS == tuple(shipped())[:7]
 
 
-def test_a_lesson_is_played_and_its_answers_told(invoke: Invoke) -> None:
+def test_lesson_command_prints_the_right_answers(invoke: Invoke) -> None:
     path = Path(__file__).parents[2] / "testcases" / "lessons" / "quorum-lost.toml"
     result = invoke("lesson", str(path))
     assert result.exit_code == 0
@@ -144,13 +148,13 @@ question = { ask = "?", rules = ["ask first"] }
 
 
 @pytest.mark.slow
-def test_where_a_lesson_hunts_a_failure_is_found(invoke: Invoke, tmp_path: Path) -> None:
+def test_lesson_command_finds_the_failure_of_a_hunt_step(invoke: Invoke, tmp_path: Path) -> None:
     path = tmp_path / "mine.toml"
     path.write_text(HUNT, encoding="utf-8")
     assert "hunt: a failure is found within 1 schedule\n" in invoke("lesson", str(path)).output
 
 
-def test_a_mistake_in_a_lesson_is_one_sentence(invoke: Invoke, tmp_path: Path) -> None:
+def test_invalid_lesson_exits_with_2_and_an_error_message(invoke: Invoke, tmp_path: Path) -> None:
     path = tmp_path / "mine.toml"
     path.write_text('title = "t"\nsummary = "s"\nminutes = 1\nscenario = "raed"\nsteps = []\n')
     result = invoke("lesson", str(path))
@@ -181,7 +185,7 @@ def test_a_rate_has_wilsons_interval(passed: int, total: int, text: str) -> None
     assert str(Rate(passed, total)) == text
 
 
-def test_a_summary_tells_rates_and_first_losses(
+def test_summary_shows_pass_rates_and_the_first_failing_seeds(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     reports = [report(1, 3, 3), report(2, 3, 0), report(3, 0, 0), report(4, 0, 0)]
@@ -193,7 +197,7 @@ def test_a_summary_tells_rates_and_first_losses(
     assert "seed 2: saw 0" in said
 
 
-def test_two_files_with_the_same_checks_are_told_apart() -> None:
+def test_checks_with_the_same_id_get_distinct_labels() -> None:
     check = Check("read.1", "", 3, 3, True, "")
     assert list(by_check([Report(1, Section.of(()), Section.of([check, check]))])) == [
         "read.1",
@@ -204,16 +208,16 @@ def test_two_files_with_the_same_checks_are_told_apart() -> None:
 def test_reports_come_in_the_order_of_the_seeds() -> None:
     scenarios = [load_scenario(shipped()["create"])]
     reports = list(grade_seeds(scenarios, range(7, 10), jobs=1))
-    assert [one.seed for one in reports] == [7, 8, 9]
+    assert [graded.seed for graded in reports] == [7, 8, 9]
     assert all(map(full_marks, reports))
     assert not full_marks(report(1, 3, 2))
 
 
-def test_processes_are_started_for_much_work_only() -> None:
-    [one] = [load_scenario(shipped()["create"])]
-    assert processes_for([one], range(39), jobs=8) == 1
-    assert processes_for([one], range(40), jobs=8) == 8
-    assert processes_for([one] * 20, range(2), jobs=8) == 2
+def test_worker_processes_are_used_only_for_many_runs() -> None:
+    [scenario] = [load_scenario(shipped()["create"])]
+    assert processes_for([scenario], range(39), jobs=8) == 1
+    assert processes_for([scenario], range(40), jobs=8) == 8
+    assert processes_for([scenario] * 20, range(2), jobs=8) == 2
 
 
 def test_ctrl_c_keeps_the_seeds_that_are_done(

@@ -62,7 +62,7 @@ def book(name):
 
 
 @pytest.mark.slow
-def test_canvas_imports_the_book_of_its_download(invoke):
+def test_grade_book_of_a_canvas_download_meets_the_canvas_import_rules(invoke):
     hand_in("leeann_101_9001_mp1")
     written(Path("class"), {"müllerzoë_LATE_102_9002_report.pdf": "", "dan_104_link.html": ""})
     result = invoke(*ONCE)
@@ -96,7 +96,7 @@ def test_moodle_imports_a_grade_for_each_member_of_a_group(invoke):
 
 
 @pytest.mark.slow
-def test_a_group_of_gradescope_has_a_row_for_each_and_one_score(invoke):
+def test_gradescope_group_gets_one_score_and_a_row_per_member(invoke):
     hand_in("submission_7/mp1")
     Path("class/submission_metadata.yml").write_text(
         "---\nsubmission_7:\n  :submitters:\n  - :name: 'O''Neil, Bo'\n    :sid: '17'\n"
@@ -110,7 +110,7 @@ def test_a_group_of_gradescope_has_a_row_for_each_and_one_score(invoke):
     ]
 
 
-def test_logs_go_back_too(invoke):
+def test_grade_log_writes_a_table_for_canvas(invoke):
     log = (GOLDEN / "read.log").read_text()
     files = {"leeann_101_9001_read.log": log, "bakerbob_103_link.html": "", "notes.txt": ""}
     written(Path("class"), files)
@@ -120,14 +120,14 @@ def test_logs_go_back_too(invoke):
     assert "bakerbob, since their grades are in doubt" in result.stderr
 
 
-def test_dated_logs_are_not_taken_for_those_of_canvas(invoke):
+def test_dated_log_names_are_not_mistaken_for_canvas_names(invoke):
     log, name = (GOLDEN / "multifailure.log").read_text(), "multifailure_20241015_120301_final.log"
     written(Path("class"), {f"{student}/{name}": log for student in ("ann", "bob")})
     output = invoke("grade-log", "class", "--format", "csv").output
     assert ("Canvas" in output, re.findall(r"class/(\w+),", output)) == (False, ["ann", "bob"])
 
 
-def test_no_formula_follows_a_semicolon():
+def test_csv_cell_escapes_a_formula_after_a_semicolon():
     assert csv_cell("cy;=2+2; -1") == "cy;'=2+2; -1"
 
 
@@ -152,7 +152,7 @@ def test_the_shipped_examples_earn_nothing_in_a_course_in_cpp(invoke):
     assert "found: gossip.py and store.py" in results["output"]
 
 
-def test_two_graders_do_not_write_one_book(invoke):
+def test_second_grader_cannot_write_to_a_locked_grade_book(invoke):
     hand_in("ann")
     with closing(BookFolder(Path("book"))):
         result = invoke(*ONCE, "--book", "book")
@@ -160,7 +160,7 @@ def test_two_graders_do_not_write_one_book(invoke):
 
 
 @pytest.mark.slow
-def test_a_book_that_met_a_full_disk_is_continued(invoke, monkeypatch):
+def test_grade_book_can_be_continued_after_a_full_disk(invoke, monkeypatch):
     for name in "ann", "bob":
         written(Path("class", name), {"Makefile": "all:\nclean:\n", "MP1Node.cpp": ""})
     real = Path.write_bytes
@@ -186,7 +186,7 @@ def test_a_hanging_program_ends_within_the_limit_of_prairielearn(invoke):
 
 
 @pytest.mark.slow
-def test_classroom_50_gets_a_result_of_its_schema(invoke):
+def test_classroom_50_result_matches_its_schema(invoke):
     hand_in("mp1")
     assert invoke("autograder", "classroom50", "--kind", "mp1", "--runs", "1").exit_code == 0
     shutil.unpack_archive("autograder.zip", "package")
@@ -215,7 +215,7 @@ def logs_of(*scenarios):
 STORE_LOGS = "create", "delete", "read", "update"
 
 
-def test_an_old_log_and_a_report_leave_other_grades_alone(invoke):
+def test_canvas_table_changes_only_the_column_of_the_graded_assignment(invoke):
     written(Path("class/aone"), logs_of(*STORE_LOGS))
     written(Path("class/btwo/mp2"), logs_of(*STORE_LOGS))
     written(Path("class/btwo/mp1"), logs_of("singlefailure"))
@@ -252,7 +252,7 @@ def test_moodle_gets_its_table_in_the_language_of_its_worksheet(invoke):
 
 
 @pytest.mark.slow
-def test_a_correction_outlasts_the_next_grading_and_settles_who_has_dropped(invoke):
+def test_corrections_survive_regrading_and_can_mark_a_student_as_dropped(invoke):
     for name in "alee", "dan":
         hand_in(f"{name}/mp1")
     Path("roster.csv").write_text(CANVAS, "utf-8")
@@ -270,7 +270,7 @@ def test_a_correction_outlasts_the_next_grading_and_settles_who_has_dropped(invo
         assert "October" not in page
 
 
-def test_logs_are_corrected_too(invoke):
+def test_grade_log_applies_corrections(invoke):
     written(Path("class/ann"), logs_of(*STORE_LOGS))
     written(Path("class"), {"bob/essay.pdf": "", "fix.csv": "student,points,reason\nbob,45,oral"})
     result = invoke("grade-log", "class", "--corrections", "class/fix.csv", "--format", "csv")
@@ -283,7 +283,7 @@ def test_logs_are_corrected_too(invoke):
     ((), 90, 1), (("--no-logs",), 0, 1),
     (("--skeleton", "skeleton"), None, 2), (("--skeleton", "skeleton", "--logs"), 90, 0),
 ])  # fmt: skip
-def test_programs_and_logs_are_one_table(invoke, options, points, code):
+def test_program_and_log_submissions_share_one_grade_table(invoke, options, points, code):
     hand_in("leeann_101_9001_mp2")
     shutil.copytree("class/leeann_101_9001_mp2", "skeleton")
     written(Path("class/bakerbob_103_9002_logs"), logs_of(*STORE_LOGS))
@@ -297,7 +297,7 @@ def test_programs_and_logs_are_one_table(invoke, options, points, code):
 
 
 @pytest.mark.slow
-def test_a_single_submission_earns_nothing_by_logs(invoke):
+def test_single_submission_with_only_logs_earns_no_points(invoke):
     written(Path("ann"), logs_of(*STORE_LOGS))
     result = invoke("grade-program", "ann", "--student", "ann", "--format", "gradescope")
     assert json.loads(result.stdout)["score"] == 0

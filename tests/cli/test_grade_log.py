@@ -91,7 +91,7 @@ def test_lost_points_exit_with_1_and_are_explained(invoke: Invoke, folder: Path)
 
 @pytest.mark.parametrize("format", FORMATS)
 @pytest.mark.slow
-def test_a_set_that_cannot_be_graded_exits_with_2_after_the_others(
+def test_ungradable_submission_exits_with_2_but_the_report_is_written(
     format: str, invoke: Invoke, group: Path
 ) -> None:
     (group / "ann" / "read.log").unlink()
@@ -115,7 +115,7 @@ def test_a_set_that_cannot_be_graded_exits_with_2_after_the_others(
         (["good", "--out", "no/where"], f"Error: {Path('no/where')}: No such file or directory"),
     ],
 )
-def test_bad_input_is_one_sentence_and_exits_with_2(
+def test_bad_input_prints_one_line_and_exits_with_2(
     arguments: list[str], complaint: str, invoke: Invoke, group: Path, folder: Path
 ) -> None:
     Path("empty").mkdir()
@@ -138,7 +138,7 @@ def test_one_log_is_graded_by_its_scenario(invoke: Invoke, perfect: dict[str, st
 # --- one table for many --------------------------------------------------------------------------
 
 
-def test_a_class_gets_a_row_each_and_a_summary(
+def test_class_report_has_a_row_per_submission_and_a_summary(
     invoke: Invoke, group: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     result = invoke("class")
@@ -155,7 +155,7 @@ def test_a_class_gets_a_row_each_and_a_summary(
 
 
 @pytest.mark.slow
-def test_processes_change_nothing(
+def test_parallel_grading_gives_the_same_report(
     invoke: Invoke, group: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     alone = invoke("class", "--format", "json", "--jobs", "1")
@@ -178,7 +178,7 @@ def test_a_zip_is_graded_like_its_folder(invoke: Invoke, group: Path) -> None:
 # --- formats -------------------------------------------------------------------------------------
 
 
-def test_json_is_an_object_per_set_and_line(invoke: Invoke, folder: Path) -> None:
+def test_json_has_one_line_per_log_set(invoke: Invoke, folder: Path) -> None:
     (folder / "read.log").write_text("131\n")
     result = invoke("good", "--format", "json", "--rubric", "both")
     mp1, mp2 = map(json.loads, result.stdout.splitlines())
@@ -201,9 +201,9 @@ def test_json_of_the_strict_rubric_has_its_checks(invoke: Invoke, folder: Path) 
     assert all(check["id"].startswith("strict.single") for check in grade["checks"][:7])
 
 
-def test_json_quotes_the_log_line_as_it_stands(invoke: Invoke, group: Path) -> None:
+def test_json_quotes_the_log_line_verbatim(invoke: Invoke, group: Path) -> None:
     result = invoke("class/eve", "--format", "json")
-    [check] = [one for one in json.loads(result.stdout)["checks"] if one["id"] == "create.1"]
+    [check] = [entry for entry in json.loads(result.stdout)["checks"] if entry["id"] == "create.1"]
     line = HOSTILE_LOG.decode(errors="replace").split("\n")[0]
     assert check["evidence"][0] == {"line": 1, "text": line}
 
@@ -221,7 +221,7 @@ def test_csv_has_a_column_per_check(invoke: Invoke, group: Path) -> None:
     assert [name for name in rows[0] if "." in name] == list(RULES)[8:]
 
 
-def test_csv_computes_nothing(invoke: Invoke, folder: Path) -> None:
+def test_csv_escapes_spreadsheet_formulas(invoke: Invoke, folder: Path) -> None:
     folder.rename("@SUM(1)")
     rows = list(csv.DictReader(io.StringIO(invoke("@SUM(1)", "--format", "csv").stdout)))
     assert rows[0]["path"] == "'@SUM(1)"
@@ -243,7 +243,9 @@ def test_junit_is_well_formed_whatever_the_log_has(invoke: Invoke, group: Path) 
     assert suites[3].find("testcase/error") is not None
 
 
-def test_gradescope_gets_what_it_reads(invoke: Invoke, folder: Path) -> None:
+def test_gradescope_results_have_scores_statuses_and_explanations(
+    invoke: Invoke, folder: Path
+) -> None:
     (folder / "delete.log").unlink()
     result = invoke("good", "--format", "gradescope", "--rubric", "both")
     results = json.loads(result.stdout)
@@ -260,7 +262,7 @@ def test_gradescope_gets_what_it_reads(invoke: Invoke, folder: Path) -> None:
 
 
 @pytest.mark.parametrize("out", ["results", "results/results.json"])
-def test_gradescope_finds_one_submission_where_it_looks(
+def test_single_submission_is_written_to_results_json_for_gradescope(
     out: str, invoke: Invoke, folder: Path
 ) -> None:
     Path("results").mkdir()
@@ -272,7 +274,7 @@ def test_gradescope_folders_have_names_that_windows_allows(invoke: Invoke) -> No
     names = {"Aux": "Aux_", "con.1": "con_.1", "Conny": "Conny", "Jr.": "Jr_", '"a:b"?': "_a_b__"}
     Path("all.zip").write_bytes(zipped({f"{name}/read.log": golden("read") for name in names}))
     invoke("all.zip", "--format", "gradescope", "--out", "results")
-    assert {one.parent.name for one in Path("results").rglob("results.json")} == {*names.values()}
+    assert {path.parent.name for path in Path("results").rglob("results.json")} == {*names.values()}
 
 
 def test_a_report_names_paths_with_slashes_on_each_system(invoke: Invoke, group: Path) -> None:
@@ -280,7 +282,7 @@ def test_a_report_names_paths_with_slashes_on_each_system(invoke: Invoke, group:
     lines = invoke(*students, "--format", "json").stdout.splitlines()
     assert [json.loads(line)["path"] for line in lines] == ["class/ann", "class/bob"]
     invoke(*students, "--format", "gradescope", "--out", "results")
-    assert {one.name for one in Path("results").iterdir()} == {"ann", "bob"}
+    assert {path.name for path in Path("results").iterdir()} == {"ann", "bob"}
 
 
 @pytest.mark.slow
@@ -293,7 +295,9 @@ def test_gradescope_results_of_a_class_have_a_folder_each(invoke: Invoke, group:
     assert scores == {"ann": 90, "bob": 83, "eve": 87, "zoe": None}
 
 
-def test_markdown_shows_hostile_lines_as_they_are(invoke: Invoke, group: Path) -> None:
+def test_markdown_escapes_markup_and_control_characters_from_logs(
+    invoke: Invoke, group: Path
+) -> None:
     result = invoke("class", "--format", "markdown")
     assert "| class/bob | mp2 | 83/90 official | delete.1 delete.2 |" in result.stdout
     assert "&lt;script&gt;" in result.stdout
@@ -302,7 +306,7 @@ def test_markdown_shows_hostile_lines_as_they_are(invoke: Invoke, group: Path) -
 
 
 @pytest.mark.slow
-def test_html_is_one_file_that_no_log_can_break_out_of(invoke: Invoke, group: Path) -> None:
+def test_html_report_is_self_contained_and_escapes_log_content(invoke: Invoke, group: Path) -> None:
     result = invoke("class", "--format", "html", "--rubric", "both")
     assert result.stdout.count("<script>") == 1
     assert "&lt;script&gt;alert(1)&lt;/script&gt;" in result.stdout
@@ -313,14 +317,14 @@ def test_html_is_one_file_that_no_log_can_break_out_of(invoke: Invoke, group: Pa
     assert "\x1b" not in result.stdout
 
 
-def test_text_cannot_move_the_cursor(invoke: Invoke, group: Path) -> None:
+def test_text_report_escapes_terminal_control_characters(invoke: Invoke, group: Path) -> None:
     result = invoke("class/eve")
     assert "\x1b" not in result.stdout
     assert "\u202e" not in result.stdout
     assert "\\x1b[31m" in result.stdout
 
 
-def test_a_report_never_takes_the_place_of_the_log(
+def test_report_never_overwrites_the_graded_log(
     tmp_path: Path, perfect: dict[str, str], invoke: Invoke
 ) -> None:
     log = tmp_path / "dbg.log"
@@ -332,7 +336,7 @@ def test_a_report_never_takes_the_place_of_the_log(
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "cp437"])
-def test_names_in_a_zip_that_does_not_name_its_encoding(invoke: Invoke, encoding: str) -> None:
+def test_names_in_a_zip_without_an_encoding_flag_are_decoded(invoke: Invoke, encoding: str) -> None:
     name, packed = "Müller".encode(encoding), io.BytesIO()
     with zipfile.ZipFile(packed, "w") as archive:
         archive.writestr("X" * len(name) + "/create.log", "131\n")

@@ -62,7 +62,7 @@ def test_a_page_with_lost_points_says_how_to_watch_the_program(invoke: Invoke) -
 
 @pytest.mark.slow
 @NEEDS_MAKE
-def test_a_class_is_summed_up(invoke: Invoke) -> None:
+def test_class_report_has_each_result_and_a_summary(invoke: Invoke) -> None:
     hand_in("ann")
     hand_in("bob", 'case $1 in *read*) echo "[bold]gone" >&2; exit 3;; esac\n' + PERFECT)
     hand_in("cid", makefile="all:\n\techo error in MP2Node.cpp; exit 1\nclean:\n")
@@ -81,7 +81,7 @@ def test_a_class_is_summed_up(invoke: Invoke) -> None:
 @NEEDS_MAKE
 @pytest.mark.slow
 @pytest.mark.parametrize(("options", "runs"), [((), "1 run"), (("--runs", "2"), "2 runs")])
-def test_runs_are_left_out_of_a_book_only_if_no_number_is_given(
+def test_grade_book_skips_runs_only_without_the_runs_option(
     invoke: Invoke, options: tuple[str, ...], runs: str
 ) -> None:
     hand_in("ann")
@@ -126,7 +126,7 @@ def test_json_has_a_line_for_each_submission(invoke: Invoke) -> None:
 
 @pytest.mark.slow
 @NEEDS_MAKE
-def test_the_kind_can_be_given(invoke: Invoke) -> None:
+def test_kind_option_selects_the_assignment(invoke: Invoke) -> None:
     hand_in("ann")
     result = invoke("class/ann", "--runs", "1", "--kind", "mp1")
     assert result.exit_code == 0
@@ -155,7 +155,7 @@ def test_bad_input_is_refused(invoke: Invoke, arguments: list[str], complaint: s
 
 
 @pytest.mark.posix("the sandbox")
-def test_without_make_there_is_nothing_to_do(
+def test_missing_make_exits_with_2_and_advice_to_install_make(
     invoke: Invoke, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.setenv("PATH", str(tmp_path))
@@ -164,7 +164,9 @@ def test_without_make_there_is_nothing_to_do(
     assert "install make" in result.output
 
 
-def test_windows_is_told_in_a_sentence(invoke: Invoke, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_grade_program_on_windows_suggests_wsl(
+    invoke: Invoke, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("ringscope.system.IS_WINDOWS", True)
     result = invoke(".")
     assert result.exit_code == 2
@@ -234,7 +236,7 @@ def test_a_download_becomes_a_grade_book_and_only_changes_are_regraded(invoke: I
 
 @pytest.mark.slow
 @NEEDS_MAKE
-def test_the_results_of_unchanged_submissions_may_be_read_at_once(invoke: Invoke) -> None:
+def test_stored_results_of_unchanged_submissions_can_be_read_concurrently(invoke: Invoke) -> None:
     for number in range(6):
         hand_in(f"student{number}")
     invoke("class", "--runs", "1")
@@ -279,7 +281,7 @@ def test_platforms_get_the_error_of_the_compiler(invoke: Invoke) -> None:
     ("tests.toml", TESTS.replace("again", "read"), "of another name"),
     ("tests.toml", TESTS.replace("again", "gone"), "gone.conf: "),
 ])  # fmt: skip
-def test_own_tests_that_would_not_run_as_written_are_refused(
+def test_custom_tests_that_would_not_run_as_written_are_refused(
     invoke: Invoke, file: str, text: str, complaint: str
 ) -> None:
     write_tests()
@@ -306,13 +308,13 @@ def test_nodes_are_graded_like_programs(invoke: Invoke) -> None:
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("invoke")  # for its folder
-def test_an_autograder_has_the_names_that_windows_forbids_or_confuses() -> None:
+def test_autograder_zip_keeps_file_names_that_windows_forbids_or_confuses() -> None:
     names = ["MP1Node.cpp", "Makefile", "Member.h", "aux.h", "member.h", "why?.txt"]
     Path("staff.zip").write_bytes(zipped({name: name for name in names}))
     assert CliRunner().invoke(main, ["autograder", "--skeleton", "staff.zip"]).exit_code == 0
     with zipfile.ZipFile("autograder.zip") as package:
-        own = [one for one in package.namelist() if one.startswith("skeleton/")]
-        assert [package.read(one).decode() for one in own] == names
+        own = [member for member in package.namelist() if member.startswith("skeleton/")]
+        assert [package.read(member).decode() for member in own] == names
         assert b"\r" not in package.read("grade.sh") + package.read("requirements.txt")
 
 
@@ -348,7 +350,7 @@ def test_the_autograder_grades_with_only_its_own_files_and_requirements() -> Non
 
 @NEEDS_MAKE
 @pytest.mark.slow
-def test_a_node_has_its_helpers_and_earns_nothing_by_shared_state(invoke: Invoke) -> None:
+def test_node_may_import_helpers_but_earns_nothing_with_shared_state(invoke: Invoke) -> None:
     node = (
         "from ringscope import Node as Peer\nfrom lib.keys import keys\nclass Mine(Peer):\n"
         "    def create(self, client, key, value): keys(self)[key] = value; self.reply(client)\n"

@@ -36,14 +36,14 @@ from ringscope.course.report import Report
         ["dance"],
     ],
 )
-def test_bad_input_exits_with_2_and_a_sentence(arguments: list[str], invoke: Invoke) -> None:
+def test_bad_input_exits_with_2_and_an_error_message(arguments: list[str], invoke: Invoke) -> None:
     result = invoke(*arguments)
     assert result.exit_code == 2
     assert "Error: " in result.stderr
     assert "Traceback" not in result.output
 
 
-def test_a_bug_says_so_and_shows_where_only_when_asked(
+def test_internal_error_is_reported_as_a_bug_with_a_traceback_only_on_request(
     invoke: Invoke, monkeypatch: pytest.MonkeyPatch, small: Path
 ) -> None:
     def broken(*_: object) -> Report:
@@ -104,7 +104,7 @@ def test_serve_hands_its_options_to_the_server(
     }
 
 
-def test_a_token_is_never_part_of_a_command(invoke: Invoke) -> None:
+def test_token_is_refused_as_a_command_line_argument(invoke: Invoke) -> None:
     """Everybody on the machine can list the commands that run."""
     result = invoke("serve", "--token", "secret")
     assert result.exit_code == 2
@@ -112,7 +112,7 @@ def test_a_token_is_never_part_of_a_command(invoke: Invoke) -> None:
 
 
 @pytest.mark.slow
-def test_version_and_help() -> None:
+def test_version_and_help_are_printed() -> None:
     assert process("--version").stdout == f"ringscope, version {__version__}\n"
     text = process("--help").stdout
     assert all(command in text for command in ("run", "grade", "verify", "serve"))
@@ -123,7 +123,7 @@ def test_version_and_help() -> None:
     ("commands", "heavy"),
     [([], "numpy numba flask eventlet rich plotly mmh3"), (COMMANDS, "numba flask plotly")],
 )
-def test_help_loads_nothing_heavy(commands: Iterable[str], heavy: str) -> None:
+def test_help_imports_no_heavy_package(commands: Iterable[str], heavy: str) -> None:
     code = (
         "import sys, ringscope.cli\n"
         f"for words in [[], *([one] for one in {list(commands)})]:\n"
@@ -136,7 +136,7 @@ def test_help_loads_nothing_heavy(commands: Iterable[str], heavy: str) -> None:
 
 
 @pytest.mark.slow
-def test_a_reader_that_goes_away_is_no_reason_for_a_traceback(small: Path) -> None:
+def test_closed_output_pipe_causes_no_traceback(small: Path) -> None:
     command = [sys.executable, "-m", "ringscope.cli", "grade", str(small), "--json"]
     child = subprocess.Popen(
         [*command, "--seeds", "1-30"], stdout=subprocess.PIPE, stderr=subprocess.PIPE
@@ -152,7 +152,7 @@ def test_a_reader_that_goes_away_is_no_reason_for_a_traceback(small: Path) -> No
 
 @pytest.mark.slow
 @pytest.mark.posix("a signal to a group of processes")
-def test_a_campaign_stopped_by_ctrl_c_says_one_sentence(small: Path) -> None:
+def test_grading_stopped_by_ctrl_c_prints_one_line_and_exits_with_130(small: Path) -> None:
     command = [sys.executable, "-m", "ringscope.cli", "grade", str(small), "--json"]
     child = subprocess.Popen(
         [*command, "--seeds", "1-100000", "--jobs", "2"],
@@ -195,7 +195,9 @@ def test_the_help_describes_the_everyday_commands_and_names_the_others(invoke: I
 @pytest.mark.parametrize("name", COMMANDS)
 def test_the_help_of_a_command_has_each_option_once(name: str, invoke: Invoke) -> None:
     listed = re.findall(r"(?m)^  (--[\w-]+)", invoke(name, "--help").stdout.split("Options:")[1])
-    flags = [one.opts[0] for one in main.get_command(None, name).params if one.opts[0][0] == "-"]
+    flags = [
+        param.opts[0] for param in main.get_command(None, name).params if param.opts[0][0] == "-"
+    ]
     assert sorted(listed) == sorted(flags)
     first = next((some[name] for some in EVERYDAY.values() if name in some), ())
     assert listed[: len(first)] == [*first]

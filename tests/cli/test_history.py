@@ -37,7 +37,7 @@ def ringscope(*words: str) -> Result:
         ("conf", TEXT),
     ],
 )
-def test_export_writes_each_form(conf: str, tmp_path: Path, form: str, begins: str) -> None:
+def test_export_writes_each_format(conf: str, tmp_path: Path, form: str, begins: str) -> None:
     printed = ringscope("export", conf, "--format", form, "--seed", "5")
     assert printed.exit_code == 0, printed.output
     assert printed.stdout.startswith(begins)
@@ -48,13 +48,13 @@ def test_export_writes_each_form(conf: str, tmp_path: Path, form: str, begins: s
     assert out.read_text() == printed.stdout
 
 
-def test_export_takes_some_ticks(conf: str) -> None:
+def test_export_is_limited_to_the_given_range_of_ticks(conf: str) -> None:
     words = ("export", conf, "--format", "messages-csv", "--from", "20", "--to", "22")
     rows = ringscope(*words).stdout.splitlines()[1:]
     assert {row.split(",")[1] for row in rows} == {"20", "21"}
 
 
-def test_what_is_too_large_is_refused_before_a_file_is_written_over(tmp_path: Path) -> None:
+def test_oversized_export_is_refused_before_overwriting_the_file(tmp_path: Path) -> None:
     conf, out = tmp_path / "large.conf", tmp_path / "out"
     conf.write_text("MAX_NNB: 200\nTICKS: 60\n")
     out.write_text("precious")
@@ -73,7 +73,7 @@ def test_why_prints_the_steps(conf: str) -> None:
     assert "* tick   25  Peer 3 crashed at tick 25 (AT 25 FAIL 3)." in told.stdout
 
 
-def test_why_explains_all_that_failed_also_as_json(conf: str) -> None:
+def test_why_explains_all_failed_operations_as_json(conf: str) -> None:
     told = ringscope("why", conf, "--failed", "--json")
     [answer] = [json.loads(line) for line in told.stdout.splitlines()]
     assert "key milk did not exist" in answer["answer"]
@@ -90,7 +90,7 @@ def test_why_explains_all_that_failed_also_as_json(conf: str) -> None:
         (("--message", "x"), "is not the id of a message"),
     ],
 )
-def test_a_question_without_an_answer_is_bad_input(
+def test_why_refuses_an_incomplete_or_invalid_question(
     conf: str, words: tuple[str, ...], complaint: str
 ) -> None:
     refused = ringscope("why", conf, *words)

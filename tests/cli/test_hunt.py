@@ -16,7 +16,7 @@ ALL_HOLDERS = ("hunt", "--jobs", "1", "--schedules", "16", "--faults", "stranded
 
 
 @pytest.mark.slow
-def test_a_finding_is_told_and_left_as_a_file(invoke: Invoke) -> None:
+def test_finding_is_printed_and_saved_as_a_scenario_file(invoke: Invoke) -> None:
     result = invoke(*ALL_HOLDERS, "--promise", "durability", "--json")
     assert result.exit_code == FAILED
     found = json.loads(result.stdout)
@@ -28,7 +28,7 @@ def test_a_finding_is_told_and_left_as_a_file(invoke: Invoke) -> None:
 
 
 @pytest.mark.slow
-def test_the_screen_has_the_headline_and_the_lines_and_the_file_has_the_steps(
+def test_finding_prints_its_headline_and_scenario_and_saves_the_steps_to_the_file(
     invoke: Invoke,
 ) -> None:
     shown = invoke(*ALL_HOLDERS, "--promise", "durability").stdout.partition("Written to")[0]
@@ -55,7 +55,7 @@ def test_ctrl_c_during_shrinking_saves_the_finding(
 
 
 @pytest.mark.slow
-def test_nothing_found_is_said_with_what_was_tried(invoke: Invoke) -> None:
+def test_hunt_without_a_finding_reports_how_much_was_searched(invoke: Invoke) -> None:
     result = invoke(*ALL_HOLDERS)
     assert result.exit_code == PASSED
     assert result.stdout.startswith("16 schedules in ")
@@ -65,12 +65,12 @@ def test_nothing_found_is_said_with_what_was_tried(invoke: Invoke) -> None:
 
 
 @pytest.mark.slow
-def test_it_hunts_under_the_given_rules(invoke: Invoke) -> None:
+def test_hunt_uses_the_given_rules(invoke: Invoke) -> None:
     words = "--faults", "stranded", "--schedules", "16", "--jobs", "1", "--json"
     assert "RULES: 6\n" in json.loads(invoke("hunt", "--rules", "6", *words).stdout)["conf"]
 
 
-def test_every_crash_of_a_scenario(invoke: Invoke, small: Path) -> None:
+def test_every_option_tries_a_crash_of_each_peer_at_each_tick(invoke: Invoke, small: Path) -> None:
     result = invoke("hunt", str(small), "--every", "FAIL", "--ticks", "50-51", "--jobs", "1")
     assert result.exit_code == PASSED
     assert result.stdout.startswith("8 schedules in ")
@@ -90,7 +90,9 @@ def test_every_crash_of_a_scenario(invoke: Invoke, small: Path) -> None:
         (["nowhere.conf"], "does not exist"),
     ],
 )
-def test_bad_input_is_refused_in_a_sentence(invoke: Invoke, words: list[str], said: str) -> None:
+def test_bad_input_exits_with_2_and_an_error_message(
+    invoke: Invoke, words: list[str], said: str
+) -> None:
     result = invoke("hunt", *words)
     assert result.exit_code == 2
     assert said in result.stderr

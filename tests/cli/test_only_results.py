@@ -73,14 +73,14 @@ def ringscope(words, **options):
         ("export small.conf --format html", lambda text: text.lower().startswith("<!doctype")),
     ],
 )
-def test_what_a_node_prints_goes_to_standard_error(folder, invoke, words, read):
+def test_node_output_goes_to_standard_error(folder, invoke, words, read):
     result = invoke(*words.split(), "--node", "noisy.py")
     assert read(result.stdout), result.stderr
     assert not re.search("(?m)^'?NOISE", result.stdout)
     assert "NOISE" in result.stderr
 
 
-def test_so_it_does_in_other_processes_which_import_nothing_from_the_working_folder(folder):
+def test_parallel_runs_keep_stdout_clean_and_import_nothing_from_the_working_folder(folder):
     done = ringscope("run noisy.py --properties --json --seeds 1-40 --jobs 2")
     assert len(json_lines(done.stdout)) == 40, done.stderr[-500:]
     assert "nobody named" not in done.stderr
@@ -98,7 +98,7 @@ def grade_in_a_worker():
         worker.close()
 
 
-def test_nor_does_a_worker_of_the_server(folder):
+def test_server_worker_imports_nothing_from_the_working_folder(folder):
     assert grade_in_a_worker().seed == 1
 
 
@@ -113,7 +113,7 @@ def test_a_worker_that_cannot_start_says_why(monkeypatch):
 @pytest.mark.parametrize(
     "words", ["grade small.conf --json", "sweep small.conf --measure outcomes --seeds 1"]
 )
-def test_a_full_disk_gets_one_sentence(folder, words):
+def test_full_disk_prints_one_line_and_exits_with_2(folder, words):
     with Path("/dev/full").open("w") as full:
         done = ringscope(words, stdout=full)
     assert done.returncode == 2

@@ -19,7 +19,9 @@ from ringscope.history.properties import PROPERTIES
 GONE = "MAX_NNB: 1\nTICKS: 150\nAT 40 CREATE k v\nAT 60 FAIL 1\nAT 70 RESTART 1\n"
 
 
-def test_run_leaves_the_four_files(invoke: Invoke, small: Path, tmp_path: Path) -> None:
+def test_run_writes_three_logs_and_the_recording(
+    invoke: Invoke, small: Path, tmp_path: Path
+) -> None:
     result = invoke("run", str(small))
     assert result.exit_code == 0
     place = re.escape(os.path.join("runs", "small", ""))
@@ -89,7 +91,9 @@ def test_nothing_runs_when_one_of_the_files_is_bad(
     assert not (tmp_path / "runs").exists()
 
 
-def test_two_files_of_one_name_are_refused(invoke: Invoke, small: Path, tmp_path: Path) -> None:
+def test_two_files_with_the_same_name_are_refused(
+    invoke: Invoke, small: Path, tmp_path: Path
+) -> None:
     (tmp_path / "other").mkdir()
     (tmp_path / "other" / "small.conf").write_text(small.read_text())
     result = invoke("run", "small.conf", "other/small.conf")
@@ -97,7 +101,7 @@ def test_two_files_of_one_name_are_refused(invoke: Invoke, small: Path, tmp_path
     assert "called small.conf" in result.output
 
 
-def test_a_folder_that_cannot_be_written_is_a_sentence(
+def test_unwritable_output_folder_exits_with_2_and_an_error_message(
     invoke: Invoke, small: Path, tmp_path: Path
 ) -> None:
     (tmp_path / "taken").write_text("")
@@ -140,7 +144,7 @@ def test_run_exits_with_1_if_a_property_is_violated(invoke: Invoke, tmp_path: Pa
     result = invoke("run", str(conf), "--properties", "--json")
     assert result.exit_code == 1
     [judged] = json.loads(result.stdout)
-    found = {one["name"]: one for one in judged["properties"]}
+    found = {prop["name"]: prop for prop in judged["properties"]}
     assert judged["name"] == "gone"
     assert (found["durability"]["standing"], found["durability"]["violated_at"]) == ("violated", 70)
     assert found["completeness"]["violated_at"] is None
@@ -169,13 +173,13 @@ def test_many_seeds_say_how_many_runs_kept_each_property(
 
 
 @pytest.mark.parametrize("more", [(), ("--properties", "--seed", "1")])
-def test_many_seeds_are_for_properties_and_replace_the_one(
+def test_seeds_option_requires_properties_and_excludes_the_seed_option(
     invoke: Invoke, small: Path, more: tuple[str, ...]
 ) -> None:
     assert invoke("run", str(small), "--seeds", "1-3", *more).exit_code == 2
 
 
-def test_json_alone_is_refused(invoke: Invoke, small: Path) -> None:
+def test_json_option_requires_the_properties_option(invoke: Invoke, small: Path) -> None:
     result = invoke("run", str(small), "--json")
     assert result.exit_code == 2
     assert "add --properties" in result.output
@@ -188,12 +192,12 @@ SAME = b'{"event":"RunStarted","tick":0}\n{"event":"TickEnded","tick":151,"sent"
 
 @pytest.fixture
 def folders(tmp_path: Path) -> tuple[Path, Path]:
-    one, other = tmp_path / "one", tmp_path / "other"
-    for folder in one, other:
+    first, other = tmp_path / "one", tmp_path / "other"
+    for folder in first, other:
         folder.mkdir()
         for name in FILES:
             (folder / name).write_bytes(SAME)
-    return one, other
+    return first, other
 
 
 def test_equal_folders_have_no_difference(folders: tuple[Path, Path]) -> None:
@@ -209,18 +213,18 @@ def test_the_first_differing_event_is_named(folders: tuple[Path, Path]) -> None:
     assert '"sent":4' in difference
 
 
-def test_a_shorter_recording_differs_where_it_ends(folders: tuple[Path, Path]) -> None:
+def test_shorter_recording_differs_at_its_first_missing_line(folders: tuple[Path, Path]) -> None:
     (folders[1] / "events.jsonl").write_bytes(SAME.splitlines(keepends=True)[0])
     assert "line 2 (TickEnded at tick 151)" in (first_difference(*folders) or "")
     assert "nothing in the other" in (first_difference(*folders) or "")
 
 
-def test_logs_are_compared_too(folders: tuple[Path, Path]) -> None:
+def test_first_difference_also_compares_the_logs(folders: tuple[Path, Path]) -> None:
     (folders[0] / "dbg.log").write_bytes(b"131\n\xff")
     assert (first_difference(*folders) or "").startswith("dbg.log differs first on line 1")
 
 
-def test_a_run_gets_its_progress_bar_only_once_it_has_taken_a_while(monkeypatch, capsys) -> None:
+def test_progress_bar_appears_only_for_a_slow_run(monkeypatch, capsys) -> None:
     monkeypatch.setattr(sys.stderr, "isatty", lambda: True)
     monkeypatch.setenv("TTY_COMPATIBLE", "1")
     monkeypatch.setenv("TERM", "xterm")
@@ -232,6 +236,6 @@ def test_a_run_gets_its_progress_bar_only_once_it_has_taken_a_while(monkeypatch,
         assert ("20/20" in capsys.readouterr().err) == is_shown
 
 
-def test_a_key_that_names_an_emoji_stays_text(invoke: Invoke, tmp_path: Path) -> None:
+def test_emoji_code_in_a_key_is_printed_literally(invoke: Invoke, tmp_path: Path) -> None:
     (tmp_path / "gone.conf").write_text(GONE.replace(" k ", ' ":smile:" '))
     assert ":smile:" in invoke("run", "gone.conf", "--properties").output

@@ -32,7 +32,7 @@ def large(tmp_path: Path) -> str:
 @pytest.mark.parametrize(
     ("there", "machine"), [(23_400_000_000, "; this machine has 23.4 GB"), (None, "")]
 )
-def test_the_need_and_the_machine_stand_in_one_line(
+def test_needed_and_physical_memory_are_announced_in_one_line(
     there: int | None,
     machine: str,
     monkeypatch: pytest.MonkeyPatch,
@@ -44,7 +44,9 @@ def test_the_need_and_the_machine_stand_in_one_line(
     assert capsys.readouterr().err == f"{need}{machine}\n"
 
 
-def test_what_cannot_fit_is_refused_in_one_sentence(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_scenario_too_large_for_the_memory_is_refused_with_advice(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(scenarios, "physical_memory", lambda: 8_000_000_000)
     with pytest.raises(BadInput) as caught:
         scenarios.announce([LARGE], at_once=2, graded=True)
@@ -54,20 +56,20 @@ def test_what_cannot_fit_is_refused_in_one_sentence(monkeypatch: pytest.MonkeyPa
     )
 
 
-def test_a_graded_run_keeps_its_log() -> None:
+def test_memory_estimate_of_a_graded_run_includes_the_log() -> None:
     lists = memory_needed(30_000, 700 + 7450)  # four start per tick
     assert scenarios.memory_of(LARGE, graded=False) == lists
     assert scenarios.memory_of(LARGE, graded=True) == lists + scenarios.GRADED_LOG_BYTES * 30_000**2
 
 
-def test_this_machine_has_memory_or_keeps_it_secret() -> None:
+def test_physical_memory_is_plausible_or_unknown() -> None:
     there = scenarios.physical_memory()
     assert there is None or there > 100_000_000
 
 
 @pytest.mark.parametrize("error", [AttributeError, OSError, ValueError])
 @pytest.mark.posix("os.sysconf")
-def test_a_system_that_does_not_tell_is_no_trouble(
+def test_physical_memory_is_none_if_sysconf_fails(
     error: type[Exception], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def sysconf(_: str) -> int:
@@ -77,7 +79,7 @@ def test_a_system_that_does_not_tell_is_no_trouble(
     assert scenarios.physical_memory() is None
 
 
-def test_small_groups_start_without_a_word(tmp_path: Path) -> None:
+def test_small_groups_print_no_memory_notice(tmp_path: Path) -> None:
     (tmp_path / "small.conf").write_text("MAX_NNB: 3\nTICKS: 5\n")
     result = invoke("run", str(tmp_path / "small.conf"), "--out", str(tmp_path))
     assert (result.exit_code, result.stderr) == (0, "")
@@ -93,7 +95,7 @@ def test_run_announces_a_large_group_once(large: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("command", [["run"], ["grade"], ["verify"]])
-def test_nothing_starts_that_cannot_fit(
+def test_commands_refuse_a_scenario_too_large_for_the_memory(
     command: list[str], large: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -138,7 +140,7 @@ def run_in(
 
 
 @pytest.mark.slow
-def test_uncompiled_runs_are_the_same_and_say_so_once(tmp_path: Path) -> None:
+def test_uncompiled_runs_give_the_same_files_and_print_one_notice(tmp_path: Path) -> None:
     conf = tmp_path / "eventful.conf"
     conf.write_text(EVENTFUL)
     without_numba = (
@@ -159,5 +161,5 @@ def test_uncompiled_runs_are_the_same_and_say_so_once(tmp_path: Path) -> None:
             assert (tmp_path / other / "eventful" / name).read_bytes() == expected, name
 
 
-def test_with_a_compiler_there_is_nothing_to_say() -> None:
+def test_no_notice_is_given_when_kernels_are_compiled() -> None:
     assert uncompiled_notice() is None

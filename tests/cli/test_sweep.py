@@ -22,7 +22,9 @@ def words(tmp_path: Path) -> list[str]:
 
 
 @pytest.mark.slow
-def test_it_gives_the_table_of_a_notebook(invoke: Invoke, words: list[str]) -> None:
+def test_sweep_command_gives_the_same_table_as_the_library(
+    invoke: Invoke, words: list[str]
+) -> None:
     found = rs.sweep(SMALL, rs.measures.detection, seeds=[1, 2, 3], fanout=[1, 2])
     table = [*csv.DictReader(StringIO(invoke(*words, "--jobs", "2").stdout))]
     assert [float(row["removed"]) for row in table] == [*found.removed]
@@ -42,7 +44,7 @@ def test_a_dask_cluster_gives_the_same_as_this_process(invoke: Invoke, words: li
             assert "install that release" in invoke(*words, *dask).stderr
 
 
-def test_it_refuses_what_it_does_not_know(invoke: Invoke) -> None:
+def test_sweep_refuses_invalid_settings_and_offers_every_measure(invoke: Invoke) -> None:
     words = ["sweep", "read", "--measure", "detection"]
     assert "the keys are MAX_NNB" in invoke(*words, "--vary", "FOO=1").stderr
     assert "FANOUT must be" in invoke(*words, "--vary", "FANOUT=0").stderr
@@ -51,7 +53,9 @@ def test_it_refuses_what_it_does_not_know(invoke: Invoke) -> None:
 
 
 @pytest.mark.slow
-def test_all_values_of_a_key_are_tried_also_of_the_seed(invoke: Invoke, small: Path) -> None:
+def test_sweep_tries_all_values_of_a_setting_including_the_seed(
+    invoke: Invoke, small: Path
+) -> None:
     varied = ["--vary=FANOUT=1", "--vary=FANOUT=2,1", "--vary=SEED=7,8"]
     found = invoke("sweep", str(small), "--measure=messages", "--jobs=1", *varied)
     rows = [",".join(row[:2]) for row in csv.reader(StringIO(found.stdout))]
