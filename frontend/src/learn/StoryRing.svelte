@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Ring of a scene, or of one side of a partition. It highlights the peers that the scene is about. */
+  /** Draws the ring for a scene, or for one side of a partition, and highlights the peers that the scene is about. */
   import { LARGE } from "../ring/ringLayout";
   import Ring from "../ring/Ring.svelte";
   import { leadersOf, termOf } from "../run/attributes";
@@ -36,20 +36,20 @@
   }: {
     run: Run;
     step: LessonStep;
-    /** In ticks, with fractions while playing. */
+    /** The current time in ticks. It is fractional during an animation. */
     time: number;
-    /** Peers of this side; null: there is no partition. */
+    /** The peers on this side of a partition, or null if there is no partition. */
     side?: readonly number[] | null;
-    /** false: a story, which says more in its caption and less in its picture. */
+    /** True for a lesson, and false for a story, whose picture has fewer details. */
     isLesson: boolean;
-    /** On a phone, the ring leaves to the cells of a node what these show anyway. */
+    /** Whether the screen is narrow. The ring then omits details, such as values that a node's table already shows. */
     isNarrow: boolean;
     scale: number;
   } = $props();
 
   /** A peer counts as a newcomer for this many ticks. */
   const NEW_TICKS = 15;
-  /** If the peer of a scene sends more messages than this in a tick, they are not labelled. */
+  /** If the selected peer sends more messages than this in one tick, they get no labels. */
   const MAX_LABELLED = 2;
   /** The value in `fates` of a message that arrives in the next tick. */
   const FATE_ARRIVES = 0;
@@ -66,7 +66,7 @@
   const trace = $derived.by(() => {
     const found = step.asked.find(({ transaction }) => transaction === operation?.transaction);
     if (!found || !run.has.ring || operation!.path?.length) return null;
-    // The trace of users' code has what each replica did with its copy, which need not be what it has answered.
+    // For users' code, the trace shows what each replica did with its copy. That may differ from its reply.
     return run.node && operation!.replies ? { ...found, answers: answersOf(operation!) } : found;
   });
   function answersOf(op: OperationView): ReplicaAnswer[] {
@@ -74,13 +74,13 @@
       vote === "waiting" || vote === "late" ? [] : { tick: shown.tick - 1, peer: op.replicas[i]!, ok: vote !== "no" },
     );
   }
-  /** null also in the replay of a log, which does not contain the copies. */
+  /** The scene's key, or null. It is always null in the replay of a log, which does not contain the copies. */
   const key = $derived(
     (!run.unknown.has("keys") && run.keys.find(({ key }) => key === (operation?.key ?? named("key")[0]))) || null,
   );
   const holders = $derived(key ? [...key.holders, ...key.stale].filter(isOnThisSide) : []);
   const isDown = (peer: PeerView | undefined) => peer !== undefined && (!isUp(peer) || peer.suspected_by > 0);
-  /** Crashed or suspected peers of the scene. */
+  /** The highlighted peers that are down or suspected. */
   const victims = $derived(
     named("peer")
       .map(Number)
@@ -102,7 +102,10 @@
     shown.peers.filter((peer) => peer.state === "member" && isOnThisSide(peer.peer)).map(({ peer }) => peer),
   );
   const others = $derived(observers.filter((peer) => !victims.includes(peer)));
-  /** Who has noticed the crashes of the scene. In a large group, it names only some peers that crashed in one tick. */
+  /**
+   * Which peers have noticed the scene's crashes. In a large group, the scene highlights only some of the peers that
+   * crashed in one tick, so we add the others.
+   */
   const detection = $derived.by(() => {
     const named = victims.map((peer) => shown.peers[peer - 1]!);
     if (operation || side || !run.has.lists || !named.length || named.some(({ state }) => state !== "failed"))
@@ -110,19 +113,19 @@
     const crashedTogether = shown.peers.filter(({ state, since }) => state === "failed" && since === named[0]!.since);
     return findDetection(shown, isLarge ? crashedTogether : named, run.info!);
   });
-  /** The observers that suspect all peers of the scene, if these have not crashed. */
+  /** The number of members that suspect all `victims`. It is shown if those have not crashed. */
   const suspectingCount = $derived.by(() => {
     if (!victims.length || operation) return 0;
     if (!isLarge) return others.filter((peer) => suspectedBy(peer).length === victims.length).length;
     return Math.min(...victims.map((peer) => shown.peers[peer - 1]!.suspected_by));
   });
-  /** In a lesson about the members, the peer that has just started, and that the others have to learn about. */
+  /** In a lesson about membership, the highlighted peer if it has just started. Otherwise null. */
   const newcomer = $derived.by(() => {
     const peer = shown.peers[Number(named("peer")[0]) - 1];
     const isNew = peer && isUp(peer) && shown.tick - peer.since <= NEW_TICKS && others.some((id) => id !== peer.peer);
     return isLesson && isNew && run.has.lists && !key && !operation && !side ? peer : null;
   });
-  /** More operations of one tick than this are shown as a number. */
+  /** If more operations than this start in one tick, only their number is shown. */
   const MAX_SINGLE = 8;
   const batch = $derived.by(() => {
     if (!named("panel").includes("operations")) return [];
@@ -221,7 +224,7 @@
       ? appearance.status
       : "";
   }
-  /** The key as the workbench draws it. The answers to an operation replace the values, unless these tell more. */
+  /** The key's replicas and copies to draw. An operation's answers replace the values, unless the values say more. */
   const followed = $derived.by(() => {
     const whole = key && followKey(key.key, shown, run.operations);
     if (!whole) return null;
@@ -231,7 +234,8 @@
     );
     const hasSucceeded = operation?.outcome === "success" && copies.every(({ state }) => state === "newest");
     const showsValues = isLesson && run.has.ring && !hasSucceeded && !(isNarrow && run.cells);
-    // The arc reaches a crashed replica that is still asked, and a new one once the scene is about it.
+    // The arc includes a crashed replica that still gets requests. It includes a new replica once that has a copy or is
+    // highlighted.
     const isOnArc = (copy: Copy) =>
       copy.state === "gone" || (whole.replicas.includes(copy.peer) && copies.includes(copy));
     const replicas = side ? [] : (trace?.replicas ?? whole.copies.filter(isOnArc).map(({ peer }) => peer));
@@ -243,10 +247,10 @@
     };
   });
 
-  /** The scene is about what all members know of one peer, so none of them fades. */
+  /** Whether the scene is about how all members see one peer. In that case no peer is faded. */
   const isAboutAll = $derived(newcomer !== null || (detection !== null && !key));
   const states = $derived(side ? sideAppearances(shown, side, run.info!) : peerAppearances(shown, null, run.info!));
-  /** The middle has room for one operation only, so with several each coordinator is labelled with its request. */
+  /** The centre fits only one operation. If there are several, label each coordinator with its request. */
   function requestAt(peer: number): Partial<PeerAppearance> {
     const asked = operations.length > 1 && operations.find(({ coordinator }) => coordinator === peer);
     return asked
@@ -262,9 +266,9 @@
         appearance.isFaded || (highlighted.size > 0 && !isAboutAll && !appearance.hasLook && !highlighted.has(i + 1)),
     })),
   );
-  /** The scene is only about peers and links. */
+  /** Whether the scene is only about peers and links, and not about a key or an operation. */
   const idle = $derived(!named("operation").length && !key && (!figure || newcomer !== null));
-  /** The peer to highlight: the coordinator, else the one that the scene is about. */
+  /** The peer to select: the operation's coordinator, or else the single peer that the scene is about. */
   const chosen = $derived.by(() => {
     const known = named("peer")
       .map(Number)
@@ -279,7 +283,7 @@
   const isOnLinks = ({ links, peers }: FaultView) =>
     !peers.length && links.some(({ sources, targets }) => sources.length || targets.length);
   const onLinks = $derived(faults.filter(isOnLinks));
-  /** The fault that the center shows, if the scene has nothing else for it. The ring shows the others. */
+  /** The fault that the centre shows if it has nothing else to show. The ring draws the other faults. */
   const central = $derived(
     idle && !figure && !side && !onLinks.length && !isAboutCrash ? (faults.at(-1) ?? null) : null,
   );
@@ -291,7 +295,9 @@
       ? others.filter((peer) => !apart.has(peer))
       : [];
   });
-  /** Gossip, and the messages of a user's node: of the highlighted peers, or of all. */
+  /**
+   * The messages to draw: gossip, or those of a user's node. If peers are highlighted, only their messages are drawn.
+   */
   const gossip: MessageView | null = $derived.by(() => {
     if (!idle && (!run.node || trace)) return null;
     const { kinds, sources, targets, fates, every, membership } = shown.messages;
