@@ -40,7 +40,7 @@ def coverage(scenario):
 
 
 def gaps(body):
-    return [(one.kind, one.text) for one in coverage(scenario_of(node(body))).gaps]
+    return [(gap.kind, gap.text) for gap in coverage(scenario_of(node(body))).gaps]
 
 
 EVERY_STATEMENT = '''
@@ -100,7 +100,7 @@ EVERY_STATEMENT = '''
 '''
 
 
-def test_every_kind_of_statement_is_followed():
+def test_coverage_finds_gaps_in_every_kind_of_statement():
     found = gaps(EVERY_STATEMENT)
     never = [text for kind, text in found if kind == "never-reached"]
     assert never == [f"self.never = {'(' if n == 7 else n}" for n in range(1, 11)]
@@ -114,19 +114,26 @@ def test_every_kind_of_statement_is_followed():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["statements", *SOUND])
-def test_runs_stay_the_same_and_lines_are_those_that_python_traces(name):
+def test_probes_leave_events_unchanged_and_agree_with_python_line_tracing(name):
     scenario = planted_scenario(name) if name in SOUND else scenario_of(node(EVERY_STATEMENT))
     code, traced = scenario.code, set()
-    with tracing(lambda one: one.co_filename in code.texts, lambda one: traced.add(one.f_lineno)):
+    with tracing(
+        lambda compiled: compiled.co_filename in code.texts,
+        lambda frame: traced.add(frame.f_lineno),
+    ):
         events, branches = play(scenario)
     assert not any(branches.values())
     assert probed(scenario)[0] == events
-    never = [one for one in coverage(scenario).gaps if one.kind == "never-reached"]
-    missed = {line for one in never for line in range(one.line, one.last_line + 1)}
+    never = [gap for gap in coverage(scenario).gaps if gap.kind == "never-reached"]
+    missed = {line for gap in never for line in range(gap.line, gap.last_line + 1)}
     assert not missed & traced
-    statements = [one for function in protocol_functions(code) for one in function.statements]
+    statements = [
+        statement for function in protocol_functions(code) for statement in function.statements
+    ]
     assert statements
-    assert all(traced & {*one.lines} or one.lines[0] in missed for one in statements)
+    assert all(
+        traced & {*statement.lines} or statement.lines[0] in missed for statement in statements
+    )
 
 
 SPLIT = """
@@ -144,14 +151,14 @@ SPLIT = """
 """
 
 
-def test_branches_are_by_peer_and_those_of_invariants_belong_to_none():
+def test_branches_are_recorded_by_peer_and_separately_for_invariants():
     _, branches = probed(scenario_of(node(SPLIT)))
     assert branches[1] == branches[3] != branches[2]
     assert branches[0] & branches[2]
     assert not branches[0] & branches[1]
 
 
-def test_afterwards_the_code_has_no_probes():
+def test_probes_are_removed_even_after_an_exception():
     code = node(SPLIT)
     plain = code.cls.start.__code__
     with suppress(KeyError), probing(code):
@@ -162,7 +169,7 @@ def test_afterwards_the_code_has_no_probes():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("failing", ["1 / 0", "self.spin()", "Vague()", "Vague() < 1"])
-def test_an_error_has_the_same_line(failing):
+def test_probes_do_not_change_the_line_of_an_error(failing):
     scenario = scenario_of(
         node(f"""
         class Vague:
@@ -188,7 +195,7 @@ def test_an_error_has_the_same_line(failing):
     assert probed(scenario)[0] == events
 
 
-def test_what_only_imports_judges_or_shows_is_no_gap():
+def test_import_time_invariant_and_display_code_has_no_coverage_gaps():
     assert gaps("""
         def quorum(peers):
             if peers > 2:
@@ -248,7 +255,7 @@ def test_a_cache_hides_no_branch_from_a_later_run():
     assert not coverage(scenario).gaps
 
 
-def test_line_ends_and_form_feeds_shift_no_text():
+def test_crlf_and_form_feeds_do_not_shift_the_text_of_a_gap():
     source = HEAD + "# \x0c \u2028\n" + dedent(SPLIT).replace("== 2", "== 7")
     found = coverage(scenario_of(from_source("probed", source.replace("\n", "\r\n")))).gaps
-    assert [one.text for one in found[:2]] == ["self.id == 7", "self.is_second = self.is_small()"]
+    assert [gap.text for gap in found[:2]] == ["self.id == 7", "self.is_second = self.is_small()"]

@@ -37,7 +37,7 @@ def test_a_skeleton_runs_and_replaces_no_file(name):
 
 
 @pytest.mark.slow
-def test_a_node_is_graded_for_the_assignment_that_it_implements():
+def test_a_store_node_is_graded_on_the_store_scenarios():
     ringscope("new store mine.py --example")
     checks = rs.grade("mine.py")
     assert {*checks["scenario"]} == {"create", "delete", "read", "update"}
@@ -46,7 +46,7 @@ def test_a_node_is_graded_for_the_assignment_that_it_implements():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("line", ["run broken.py", "grade broken.py", "run read --node broken.py"])
-def test_no_command_keeps_silent_about_an_exception(line):
+def test_run_and_grade_report_an_exception_of_the_node(line):
     code, said = ringscope(line)
     assert code == 1
     assert "broken.py:4: ZeroDivisionError" in said
@@ -58,13 +58,13 @@ def test_a_sweep_compares_nodes_and_counts_their_errors():
     assert ([*rows["success"]], [*rows["errors"]]) == ([0, 1], [1, 0])
 
 
-def test_ones_own_store_is_not_taken_for_the_example():
+def test_a_local_store_file_takes_precedence_over_the_example():
     Path("broken.py").rename("store.py")
     assert rs.load("store").code.cls.__name__ == "Broken"
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
-def test_a_file_saved_on_windows_is_the_same_code(encoding):
+def test_windows_encodings_and_line_ends_do_not_change_the_run_id(encoding):
     clean = rs.run("broken.py").id
     Path("broken.py").write_text(BROKEN, encoding=encoding, newline="\r\n")
     assert rs.run("broken.py").id == clean

@@ -101,11 +101,11 @@ def test_a_scenario_sets_numbers_flags_and_words():
     assert seen(lines) == (1, 5, (5, 2), 0.25, True, "pull", "wild")
 
 
-def test_another_run_of_the_class_keeps_its_own_values():
+def test_constants_set_in_a_run_do_not_leak_into_the_next_run():
     assert seen("COPIES: 3\n") != seen("") == (1, 2, (2, 2), 0.5, False, "push", "calm")
 
 
-def test_what_the_class_computes_from_a_constant_follows_it_unless_it_is_set():
+def test_derived_constants_are_recomputed_unless_set_explicitly():
     assert seen("COPIES: 3\n")[:3] == (3, 6, (6, 3))
     assert seen("COPIES: 3\nEVERY: 2\n")[:3] == (3, 2, (2, 3))
 
@@ -116,7 +116,7 @@ def test_what_the_class_computes_from_a_constant_follows_it_unless_it_is_set():
      "| MODE | pull |", "MODE,pull", "MODE: pull LOUD: 0", "\tMODE\tpull\r"],
 )  # fmt: skip
 @pytest.mark.parametrize("text", ["{}\nMAX_NNB: 2\nNODE: {}\n", "max_nnb = 2\n{}\nnode = {}\n"])
-def test_a_constant_is_typed_as_any_setting_is(typed, text):
+def test_a_constant_accepts_the_same_spellings_as_a_setting(typed, text):
     found = parse_scenario(text.format(typed, scenario().node), "mine")
     assert (found.changed_constants, found.notes) == ({"MODE": "pull"}, ())
     assert as_stored(found.text) == found.text
@@ -139,25 +139,25 @@ def test_a_constant_is_typed_as_any_setting_is(typed, text):
         ("DELAY 3", "has no tick"),
     ],
 )
-def test_a_mistake_is_named(line, said):
+def test_an_invalid_constant_line_is_refused_with_a_specific_message(line, said):
     with pytest.raises(ScenarioError) as raised:
         scenario(line + "\n")
     assert said in str(raised.value)
 
 
-def test_a_formula_that_fails_is_named():
+def test_a_derived_constant_that_raises_is_reported_with_its_formula():
     with pytest.raises(ScenarioError, match="with these values, EVERY = 2 // COPIES fails"):
         scenario("COPIES: 0\n", PINGER.replace("2 * COPIES", "2 // COPIES"))
 
 
-def test_a_missing_node_is_the_one_mistake():
+def test_a_missing_node_causes_no_further_errors_about_its_constants():
     with pytest.raises(ScenarioError) as raised:
         parse_scenario("MAX_NNB: 2\nMODE: pull\nNODE: elsewhere@0123456789ab\n", "mine")
     assert "\n" not in str(raised.value)
     assert "is not here" in str(raised.value)
 
 
-def test_the_length_of_a_run_is_not_a_constant_of_the_same_name():
+def test_the_ticks_setting_does_not_override_a_constant_named_ticks():
     assert first_node("").rest[0] == 3
 
 
@@ -170,13 +170,13 @@ def test_the_length_of_a_run_is_not_a_constant_of_the_same_name():
         ("DELAY = 0", "DELAY = [COPIES]", "but pinger.py:17 keeps the value"),
     ],
 )
-def test_code_that_a_setting_cannot_reach_is_named(old, new, said):
+def test_code_keeping_the_class_value_of_a_set_constant_gets_a_note(old, new, said):
     [note] = scenario("COPIES: 2\n", PINGER.replace(old, new)).notes
     assert said in note
     assert scenario("COPIES: 2\n").notes == scenario("", PINGER.replace(old, new)).notes == ()
 
 
-def test_a_constant_that_nothing_reads_is_named():
+def test_setting_an_unread_constant_gets_a_note():
     unread = PINGER.replace("self.SHARE, ", "")
     assert scenario("SHARE: 1\n", unread).notes == ("sets SHARE, which pinger never reads",)
 
@@ -185,38 +185,38 @@ def test_a_constant_that_nothing_reads_is_named():
 
 
 @pytest.mark.slow
-def test_node_and_judges_follow_the_same_line():
+def test_t_fail_setting_applies_to_both_the_node_and_the_property_checks():
     slow = scenario("T_FAIL: 50\n", DETECTOR, CRASH)
     assert (slow.t_fail, slow.t_cleanup, slow.notes) == (50, 100, ())
     assert removed_after("T_FAIL: 50\n") - removed_after("") == 100 - 30
     assert "violated" not in {*rs.run(slow).properties.standing}
 
 
-def test_a_line_with_the_usual_value_still_reaches_the_node():
+def test_a_setting_at_its_default_value_still_overrides_the_constant():
     assert removed_after("T_CLEANUP: 20\n") - removed_after("") == 20 - 30
 
 
-def test_a_node_may_do_without_a_period_of_cleanup():
+def test_t_cleanup_of_a_node_may_equal_t_fail_but_not_be_less():
     assert removed_after("T_CLEANUP: 15\n") - removed_after("") == 15 - 30
     with pytest.raises(ScenarioError, match="T_CLEANUP must be more than T_FAIL"):
         scenario("T_FAIL: 15\nT_CLEANUP: 14\n", DETECTOR)
 
 
 @pytest.mark.slow
-def test_a_node_does_not_set_its_own_deadlines():
+def test_constants_of_a_node_do_not_extend_the_deadlines_of_the_checks():
     lazy = DETECTOR.replace("15", "500")
-    assert {one.t_cleanup for one in course_scenarios(from_source("lazy", lazy))} == {20}
+    assert {loaded.t_cleanup for loaded in course_scenarios(from_source("lazy", lazy))} == {20}
     verdicts = rs.run(scenario("", lazy, CRASH)).properties.set_index("name").standing
     assert verdicts["completeness"] == "violated"
 
 
-def test_above_the_built_in_gossip_its_settings_are_not_the_node_s():
+def test_fanout_setting_does_not_reach_a_node_using_the_built_in_gossip():
     source = PINGER.replace("DELAY = 0", "DELAY = FANOUT = 0")
     assert scenario("FANOUT: 2\n", source).changed_constants == {"FANOUT": 2}
     assert scenario("FANOUT: 2\nMEMBERSHIP: GOSSIP\n", source).changed_constants == {}
 
 
-def test_a_run_of_older_rules_stays_as_it_was():
+def test_scenarios_do_not_set_constants_before_rules_10():
     assert removed_after("T_CLEANUP: 20\nRULES: 9\n") == removed_after("")
     with pytest.raises(ScenarioError, match="sets that only from RULES: 10 on"):
         scenario("COPIES: 2\nRULES: 9\n")
@@ -261,29 +261,29 @@ def test_a_sweep_varies_the_constants_of_a_class():
     assert sweep_chatter() == [[1, "one", 12], [1, "all", 24], [4, "one", 16], [4, "all", 32]]
 
 
-def test_a_text_has_the_constants_of_the_node_that_is_given_beside_it():
+def test_scenario_text_can_set_constants_of_the_node_argument():
     assert [*rs.sweep(HEAD + "COPIES: 4", "messages", seed=1, node=Chatter).messages] == [16]
 
 
 @pytest.mark.slow
-def test_a_worker_measures_the_same():
+def test_a_sweep_of_constants_gives_the_same_result_in_a_worker_process():
     with ProcessPoolExecutor(1, get_context("spawn")) as executor:
         assert sweep_chatter(executor) == sweep_chatter()
 
 
-def test_the_shell_varies_the_constants_of_a_file(tmp_path):
+def test_sweep_command_varies_the_constants_of_a_node_file(tmp_path):
     (tmp_path / "pinger.py").write_text(f"{PINGER}\nSCENARIO = {HEAD!r}")
     words = ["--measure", "messages", "--seeds", "1", "--vary", "every=2,4", "--vary", "LOUD=no"]
     result = CliRunner().invoke(main, ["sweep", str(tmp_path / "pinger.py"), *words])
     rows = [*csv.DictReader(result.stdout.splitlines())]
-    assert [(one["every"], one["loud"], one["messages"]) for one in rows] == [
+    assert [(row["every"], row["loud"], row["messages"]) for row in rows] == [
         ("2", "0", "12"),
         ("4", "0", "6"),
     ]
 
 
 @pytest.mark.slow
-def test_a_finding_keeps_the_constants_that_it_needs():
+def test_a_finding_keeps_the_constants_needed_to_reproduce_the_violation():
     assert not [*rs.hunt(scenario("LOUD: 1\n"), schedules=3)]
     [finding] = rs.hunt(scenario("LOUD: 1\nROLE: wild\n"), schedules=3)
     assert "LOUD: 1\nROLE: wild\n" in finding.conf

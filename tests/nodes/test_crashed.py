@@ -18,14 +18,14 @@ class Hasty(rs.Node):
     @staticmethod
     def invariant(nodes, crashed):
         """No two peers decide differently, whether they crash or not."""
-        return len({one for node in nodes + crashed for one in node.decided}) <= 1
+        return len({value for node in nodes + crashed for value in node.decided}) <= 1
 
 
 class Lenient(Hasty):
     @staticmethod
     def invariant(nodes):
         """No two running peers decide differently."""
-        return len({one for node in nodes for one in node.decided}) <= 1
+        return len({value for node in nodes for value in node.decided}) <= 1
 
 
 def played(node, *lines):
@@ -46,11 +46,13 @@ def standing(node, *lines):
         (Hasty, ["AT 5 FAIL 1", "AT 5 FAIL 2", "AT 5 FAIL 3", "AT 6 RESTART 1 KEEP"], "violated"),
     ],
 )
-def test_a_uniform_claim_counts_the_decisions_of_crashed_peers(node, lines, expected):
+def test_an_invariant_with_a_crashed_parameter_sees_decisions_of_crashed_peers(
+    node, lines, expected
+):
     assert standing(node, *lines) == expected
 
 
-def test_the_explanation_tells_the_values_of_a_crash_from_those_of_running_peers():
+def test_why_distinguishes_values_of_crashed_peers_from_values_of_running_peers():
     text = str(played(Hasty, "AT 5 FAIL 1", "AT 19 RESTART 1").why(violated="invariant"))
     assert "Peer 1 crashed with decided = ['a']." in text
     assert "has decided = ['b']." in text

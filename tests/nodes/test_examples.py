@@ -39,7 +39,7 @@ def own_run(node: str) -> rs.Run:
 
 
 def violated(run: rs.Run) -> set[str]:
-    names = {one.name for one in run.history.properties if one.standing == "violated"}
+    names = {change.name for change in run.history.properties if change.standing == "violated"}
     if "code" in names:  # no assertion: a planted bug that only raises would prove nothing
         pytest.fail("a handler has raised an exception")
     return names
@@ -49,7 +49,7 @@ def answers(run: rs.Run) -> list[str | None]:
     """Return the value of each successful operation, and the outcome of the others."""
     assert not violated(run)
     operations = run.history.operations
-    return [one.value if one.outcome == "success" else one.outcome for one in operations]
+    return [op.value if op.outcome == "success" else op.outcome for op in operations]
 
 
 def points(node: str, seed: int, *scenarios: str) -> int:
@@ -143,7 +143,7 @@ def needs_two_replicas_for_a_read(node: str) -> None:
 
 
 @pytest.mark.slow
-def test_the_store_brings_a_deleted_key_back_as_it_admits() -> None:
+def test_the_example_store_resurrects_a_deleted_key_after_a_partition() -> None:
     actions = "20 CREATE tea old", "30 PARTITION 3 UNTIL 80", "35 DELETE tea VIA 1", "150 READ tea"
     assert violated(play("store", *actions, peers=3)) == {"consistency"}
 
@@ -157,13 +157,13 @@ def serves_all_clients_though_its_leader_crashes(node: str) -> None:
     cluster = rs.Cluster(run.scenario)
     while not cluster.finished:
         events += cluster.step()
-    changes = [one for one in events if isinstance(one, NodeChanged)]
-    first, second = (one for one in changes if one.attributes.get("role") == "leader")
-    [crash] = (one for one in events if isinstance(one, PeerFailed))
+    changes = [event for event in events if isinstance(event, NodeChanged)]
+    first, second = (event for event in changes if event.attributes.get("role") == "leader")
+    [crash] = (event for event in events if isinstance(event, PeerFailed))
     assert first.peer == crash.peer
     assert first.tick < crash.tick < second.tick
     assert answers(run) == ["black", "black", "white", "white"]
-    assert [one.copies["coffee"].value for one in cluster.nodes] == ["white"] * 5
+    assert [runner.copies["coffee"].value for runner in cluster.nodes] == ["white"] * 5
 
 
 @promise("raft", forgets_its_vote=('self.disk["voted_for"] = sender', "pass"))
@@ -217,7 +217,7 @@ def keeps_its_choice_when_all_peers_restart(node: str) -> None:
 @promise("paxos", breaks_its_promise=("if ballot < self.promised.get(key, NO_BALLOT):", "if 0:"))
 def chooses_one_value_for_each_key_in_a_storm(node: str) -> None:
     for seed in range(4):
-        faults = [one for one in storm(seed, "READ k") if "READ" not in one]
+        faults = [action for action in storm(seed, "READ k") if "READ" not in action]
         rivals = [f"{t + n} CREATE k{t} v{n}" for t in range(20, 290, 12) for n in (0, 1, 9)]
         after = "400 CREATE last calm", "430 READ last"
         run = play(
@@ -279,7 +279,7 @@ def counts_on_after_losing_its_disk(node: str) -> None:
 def finds_a_key_after_a_join_and_a_crash(node: str) -> None:
     run = own_run(node)
     assert answers(run)[3:] == ['"apple"'] * 3
-    assert [one.path[-1].target for one in run.history.operations[3:]] == [5, 16, 16]
+    assert [op.path[-1].target for op in run.history.operations[3:]] == [5, 16, 16]
     assert {*run.properties.standing} == {"holds"}
 
 
@@ -288,13 +288,15 @@ def finds_a_key_after_a_join_and_a_crash(node: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("example", "check"), PROMISES)
-def test_an_example_keeps_its_promise(example: str, check: Promise) -> None:
+def test_an_example_node_passes_its_behaviour_checks(example: str, check: Promise) -> None:
     check(example)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("example", "check", "right", "wrong"), BUGS)
-def test_a_planted_bug_breaks_it(example: str, check: Promise, right: str, wrong: str) -> None:
+def test_a_planted_bug_makes_an_example_node_fail_its_behaviour_check(
+    example: str, check: Promise, right: str, wrong: str
+) -> None:
     source = (NODES_DIR / f"{example}.py").read_text("utf-8")
     assert source.count(right) == 1
     with pytest.raises(AssertionError):
@@ -303,7 +305,9 @@ def test_a_planted_bug_breaks_it(example: str, check: Promise, right: str, wrong
 
 @pytest.mark.parametrize("peers", [1, 2])
 @pytest.mark.parametrize("example", ["raft", "two-phase-commit"])
-def test_the_smallest_groups_commit(example: str, peers: int) -> None:
+def test_raft_and_two_phase_commit_work_with_fewer_than_three_peers(
+    example: str, peers: int
+) -> None:
     run = play(example, "60 CREATE tea green", "80 READ tea", peers=peers)
     assert answers(run) == ["green", "green"]
 
@@ -316,7 +320,7 @@ def test_an_example_can_be_drawn_at_every_tick(example: str) -> None:
         cluster.step()
         looks = cluster.snapshot(ages=False).looks
         assert looks
-        assert [one.error for one in looks if one.error] == []
+        assert [look.error for look in looks if look.error] == []
 
 
 @pytest.mark.slow
@@ -329,7 +333,7 @@ def test_an_example_can_be_drawn_at_every_tick(example: str) -> None:
         "two-phase-commit@3e42a182178a",
     ],
 )
-def test_sentences_looks_and_switches_have_not_changed_the_protocol_of_an_example(old: str) -> None:
+def test_an_example_sends_the_same_messages_as_its_earlier_version(old: str) -> None:
     before, now = own_run(old), own_run(old.partition("@")[0])
     assert now.messages.equals(before.messages)
 

@@ -42,13 +42,13 @@ def played(source, text=SHORT):
     return rs.run(parse_with_node(text, "mine", "mine.conf", code_of(source)))
 
 
-def test_a_helper_may_keep_the_members():
+def test_members_kept_by_a_helper_class_are_checked():
     verdicts = played(IN_A_HELPER).properties
     assert [*verdicts.name] == ["code", "completeness", "accuracy", "agreement"]
     assert {*verdicts.standing} == {"holds"}
 
 
-def test_a_run_of_release_0_8_keeps_what_that_assumed():
+def test_rules_7_do_not_check_members_kept_by_a_helper_class():
     old = played(IN_A_HELPER, SHORT + "RULES: 7")
     assert (old.scenario.membership, [*old.properties.name]) == ("NODE", ["code"])
 
@@ -68,7 +68,7 @@ def test_a_run_of_release_0_8_keeps_what_that_assumed():
         ("uses_disk = False\n def on_rare(self, sender): self.disk.clear()", ""),
     ],
 )
-def test_it_is_known_what_a_node_does(body, features):
+def test_use_of_members_ring_and_disk_is_detected_or_declared(body, features):
     code = code_of(
         "class Tool:\n members = replicas = disk = 3\n def save(node): node.disk['a'] = 1\n"
         f" def place(node, key): node.replicas(key)\nclass D(rs.Node):\n {body}"
@@ -83,7 +83,7 @@ def test_members_that_are_set_unexpectedly_get_advice():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("path", sorted(NODES_DIR.rglob("*.py")), ids=lambda path: path.stem)
-def test_an_example_does_what_its_text_says(path):
+def test_an_example_has_the_same_capabilities_under_rules_7_and_9(path):
     code = scenario_of(load_node(path)).code
     assert node_capabilities(code, "NODE", rules=9) == node_capabilities(code, "NODE", rules=7)
 
@@ -98,7 +98,7 @@ def test_an_example_does_what_its_text_says(path):
         "class K(str, enum.Enum): BEAT = 'BEAT'",
     ],
 )
-def test_an_enum_is_a_kind(kind):
+def test_an_enum_member_can_be_a_message_kind(kind):
     source = (
         f"import enum\n{kind}\nclass D(rs.Node):\n def start(self): self.send(1, K.BEAT)\n"
         " def on_beat(self, sender): self.beaten = True"

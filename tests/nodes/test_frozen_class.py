@@ -29,7 +29,7 @@ def test_a_property_of_a_node_keeps_its_deleter():
     assert {*run.events["event"]} == {"PeerStarted"}
 
 
-def test_workload_docstrings_that_are_part_of_run_ids_are_those_of_release_0_11():
+def test_workload_docstrings_in_run_ids_are_unchanged_since_release_0_11():
     docstrings = [
         getdoc(member) or ""
         for workload in (rs.Workload, *WORKLOADS.values())

@@ -46,7 +46,7 @@ def walk(*lines):
     return rs.run(FOUR + "AT 10 CREATE 20 x VIA 4\n" + "\n".join(lines), node=Walker)
 
 
-def test_peers_and_keys_are_drawn_at_its_positions_without_member_lists():
+def test_peers_and_keys_are_drawn_at_layout_positions_without_member_lists():
     run = walk()
     shown = run.at(20).snapshot
     assert [peer.position * 64 for peer in shown.peers] == [40, 8, 24, 56]
@@ -55,17 +55,17 @@ def test_peers_and_keys_are_drawn_at_its_positions_without_member_lists():
     assert not run.scenario.capabilities.has_member_lists
 
 
-def test_a_key_of_a_node_without_replicas_has_one_owner_and_lacks_nothing():
+def test_a_node_without_replicas_has_a_single_owner_per_key_and_no_missing_copies():
     run = walk("AT 30 FAIL REPLICAS 1 20")
     assert "lack" not in run.at(20).ring().svg
     assert run.series.missing[:30].max() == 0
     assert [peer.peer for peer in run.at(40).snapshot.peers if peer.state == "failed"] == [3]
 
 
-def test_an_operation_has_its_path_up_to_the_answer():
+def test_the_path_of_an_operation_ends_at_the_answering_peer():
     run = walk()
     [operation] = run.history.operations
-    assert [(one.tick, one.source, one.target) for one in operation.path] == [
+    assert [(hop.tick, hop.source, hop.target) for hop in operation.path] == [
         (10, 4, 1), (11, 1, 2), (12, 2, 3),
     ]  # fmt: skip
     assert ring(run.at(20).snapshot, "", operation).svg.count("url(#outside)") == 3
@@ -73,14 +73,14 @@ def test_an_operation_has_its_path_up_to_the_answer():
 
 
 @pytest.mark.parametrize(("count", "replicas"), [(1, (3, 1)), (2, (2, 3))])
-def test_replicas_follow_it_with_virtual_nodes(count, replicas):
+def test_replicas_follow_a_custom_layout_with_virtual_nodes(count, replicas):
     run = rs.run(FOUR + "AT 30 CREATE 10 x", node=Replicated, replicas=2, virtual_nodes=count)
     shown = run.at(40).snapshot
     assert (shown.keys[0].replicas, shown.keys[0].holders) == (replicas, sorted(replicas))
-    assert [[round(64 * at) for at in one] for one in shown.places[:1]] == [[40, 45]][: count - 1]
+    assert [[round(64 * at) for at in row] for row in shown.places[:1]] == [[40, 45]][: count - 1]
 
 
-def test_peers_at_one_position_follow_by_their_numbers():
+def test_peers_at_the_same_position_are_ordered_by_number():
     class Crowded(Replicated):
         ring = rs.RingLayout(size=64, peer=lambda peer: 7, key=int)
 
@@ -88,13 +88,13 @@ def test_peers_at_one_position_follow_by_their_numbers():
     assert run.at(40).snapshot.keys[0].holders == [1, 2, 3]
 
 
-def test_a_ring_with_it_can_be_pickled():
-    one = rs.ring.Ring([1, 2, 3], *rs.load(FOUR, node=Walker).placement)
-    assert pickle.loads(pickle.dumps(one)).replicas("20") == (3,)
+def test_a_ring_with_a_custom_layout_can_be_pickled():
+    original = rs.ring.Ring([1, 2, 3], *rs.load(FOUR, node=Walker).placement)
+    assert pickle.loads(pickle.dumps(original)).replicas("20") == (3,)
 
 
 @pytest.mark.slow
-def test_workers_follow_it():
+def test_a_sweep_uses_the_custom_layout():
     text = FOUR + "REPLICAS: 1\nAT 30 CREATE 10 x\nAT 30 CREATE 20 x"
     assert {*rs.sweep(text, "balance", node=Replicated, seeds=range(4)).most} == {4}
 
@@ -108,7 +108,7 @@ def test_workers_follow_it():
         lambda n: {1: n}.get,
     ],
 )
-def test_a_class_with_other_positions_is_other_code(make):
+def test_different_layout_positions_give_a_different_code_reference(make):
     def code(n):
         class Same(rs.Node):
             ring = rs.RingLayout(size=64, peer=make(n), key=len)
@@ -118,7 +118,7 @@ def test_a_class_with_other_positions_is_other_code(make):
     assert code(1) == code(1) != code(2)
 
 
-def test_any_other_value_named_ring_stays_the_authors():
+def test_a_ring_attribute_of_another_type_is_not_used_as_a_layout():
     class Own(rs.Node):
         ring = (3, 1, 2)
 
@@ -152,12 +152,12 @@ def placed(size=8, peer="peer", key="0"):
         ({"key": "int(key)"}, "placed.py:6: the position of key 'tea' is unknown: ValueError"),
     ],
 )
-def test_a_mistake_is_told_with_its_line(mistake, sentence):
+def test_an_invalid_layout_is_reported_with_its_line(mistake, sentence):
     with pytest.raises(rs.ScenarioError, match=sentence):
         placed(**mistake).at(20)
 
 
-def test_a_key_that_the_node_invents_and_cannot_place_crashes_its_peer():
+def test_storing_a_key_without_a_layout_position_crashes_the_peer():
     source = FILE.format(size=8, peer="peer", key="int(key)").replace("[key]", "['own']")
     run = rs.run(FOUR + f"NODE: {from_source('placed', source).reference}\nAT 10 CREATE 1 x")
     assert "the position of key 'own' is unknown" in run.properties.text[0]

@@ -16,7 +16,7 @@ from ringscope.testcases import NODES_DIR
 
 def verdict(name, node, *lines, ticks=200, peers=3):
     text = f"MAX_NNB: {peers}\nTICKS: {ticks}\n" + "".join(f"AT {line}\n" for line in lines)
-    [found] = [one for one in rs.judge_run(rs.load(text, node=node)) if one.name == name]
+    [found] = [result for result in rs.judge_run(rs.load(text, node=node)) if result.name == name]
     return found
 
 
@@ -70,7 +70,7 @@ class Slow(Mute):
         (Mute, [f"{tick} UPDATE mute a" for tick in range(100, 160, 5)], "violated", ""),
     ],
 )
-def test_an_answer_is_due_only_after_a_calm_period(node, lines, standing, said):
+def test_an_answer_is_due_only_after_a_fault_free_period(node, lines, standing, said):
     found = verdict("progress", node, *lines)
     assert (found.standing, said in found.text) == (standing, True), found.text
 
@@ -108,7 +108,9 @@ def test_progress_recovers_with_an_answer():
 
 
 @pytest.mark.slow
-def test_a_raft_that_never_elects_is_caught_without_a_declaration(tmp_path, monkeypatch):
+def test_raft_without_a_leader_violates_progress_without_a_declared_condition(
+    tmp_path, monkeypatch
+):
     monkeypatch.chdir(tmp_path)
     raft = (NODES_DIR / "raft.py").read_text("utf-8")
     assert raft.count("last >= self.last_entry()") == 1
@@ -123,15 +125,17 @@ def test_a_raft_that_never_elects_is_caught_without_a_declaration(tmp_path, monk
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("example", sorted(one.stem for one in NODES_DIR.glob("*.py")))
-def test_no_example_raises_an_alarm(example):
+@pytest.mark.parametrize("example", sorted(path.stem for path in NODES_DIR.glob("*.py")))
+def test_no_example_node_violates_a_liveness_property(example):
     changes = rs.run(str(NODES_DIR / f"{example}.py")).history.properties
-    liveness = [one for one in changes if one.name in ("progress", "convergence", "eventually")]
-    assert [one for one in liveness if one.standing == "violated"] == []
+    liveness = [
+        change for change in changes if change.name in ("progress", "convergence", "eventually")
+    ]
+    assert [change for change in liveness if change.standing == "violated"] == []
 
 
 @pytest.mark.slow
-def test_the_search_does_not_take_one_slow_peer_for_a_starved_key():
+def test_hunt_does_not_mistake_a_slow_peer_for_a_starved_key():
     class Behind(rs.Node):
         SCENARIO = "MAX_NNB: 3\nTICKS: 100"
 
@@ -142,7 +146,7 @@ def test_the_search_does_not_take_one_slow_peer_for_a_starved_key():
     assert [*hunt(plan, schedules=80)] == []
 
 
-def test_a_run_too_short_to_tell_does_not_keep_all_properties():
+def test_a_short_run_leaves_progress_open():
     assert repr(rs.run("MAX_NNB: 3\nTICKS: 40\nAT 20 READ mute", node=Mute)).endswith(
         "leaves progress open, does not check consistency"
     )
@@ -188,12 +192,12 @@ CUT_OFF = "20 PARTITION 3 UNTIL 40", "30 UPDATE k b VIA 1"
         (["10 UPDATE k a", *CUT_OFF, "150 UPDATE k c"], "holds", ""),
     ],
 )
-def test_copies_have_to_become_equal(lines, standing, said):
+def test_convergence_requires_copies_to_become_equal(lines, standing, said):
     found = verdict("convergence", Spreading, *lines)
     assert (found.standing, said in found.text) == (standing, True), found.text
 
 
-def test_reads_of_a_workload_give_copies_no_more_time():
+def test_workload_reads_do_not_extend_the_convergence_deadline():
     class Cell(rs.Workload):
         has_keys, reads = True, "peek"
 
@@ -208,7 +212,7 @@ def test_reads_of_a_workload_give_copies_no_more_time():
     assert verdict("convergence", Peeking, "10 UPDATE k a", *CUT_OFF, *peeks).standing == "violated"
 
 
-def test_the_order_of_a_dict_does_not_count():
+def test_convergence_ignores_the_order_of_a_dict():
     lines = "5 DELAY 5 FROM 1 TO 3 UNTIL 20", "10 UPDATE k a VIA 1", "11 UPDATE k b VIA 2"
     assert verdict("convergence", Tally, *lines).standing == "holds"
 
@@ -217,7 +221,7 @@ def test_a_counter_that_stops_gossiping_does_not_converge():
     source = find_node("counter@1189b09cc965").source
     for text, kept in (source, True), (source.replace("self.after(2, self.gossip)", ""), False):
         found = rs.judge_run(scenario_of(from_source("mine", text)).with_(ticks=200))
-        assert [one.kept for one in found if one.name == "convergence"] == [kept]
+        assert [result.kept for result in found if result.name == "convergence"] == [kept]
 
 
 # --- eventually ---
@@ -253,12 +257,12 @@ REBOOT = "40 FAIL 1", "50 RESTART 1"
         (["40 FAIL 1"], 200, "open", "while peer 1 is down"),
     ],
 )
-def test_what_is_claimed_eventually_has_to_become_true(lines, ticks, standing, said):
+def test_an_eventually_condition_must_become_true_by_its_deadline(lines, ticks, standing, said):
     found = verdict("eventually", Leaderless, *lines, ticks=ticks)
     assert (found.standing, said in found.text) == (standing, True), found.text
 
 
-def test_an_exception_in_a_claim_counts_as_false_and_is_shown():
+def test_an_exception_in_a_liveness_condition_counts_as_false_and_is_shown():
     class Typo(rs.Node):
         @staticmethod
         def eventually(nodes):
@@ -268,7 +272,7 @@ def test_an_exception_in_a_claim_counts_as_false_and_is_shown():
     assert (found.kept, "AttributeError" in found.text) == (False, True)
 
 
-def test_methods_of_older_nodes_with_these_names_stay_ordinary_ones():
+def test_instance_methods_named_eventually_or_tolerates_are_not_declarations():
     class Older(rs.Node):
         def eventually_retry(self):
             pass
@@ -276,13 +280,13 @@ def test_methods_of_older_nodes_with_these_names_stay_ordinary_ones():
         def tolerates(self):
             pass
 
-    assert [one.name for one in rs.judge_run(rs.load("MAX_NNB: 3\nTICKS: 5", node=Older))] == [
-        "code"
-    ]
+    assert [
+        result.name for result in rs.judge_run(rs.load("MAX_NNB: 3\nTICKS: 5", node=Older))
+    ] == ["code"]
 
 
 @pytest.mark.parametrize("line", ["tolerates = 'half'", "tolerates = -1", "recovers_within = 0.5"])
-def test_a_wrong_declaration_is_named(line):
+def test_an_invalid_tolerates_or_recovers_within_gets_a_note(line):
     code = from_source("mine", f"import ringscope\nclass Mine(ringscope.Node):\n  {line}")
     [note] = scenario_of(code).notes
     assert note.startswith(f"mine: {line.split()[0]} is not a")
@@ -319,5 +323,5 @@ class Watchful(Turns):
 
 @pytest.mark.parametrize("fault", ["10 PAUSE 1 UNTIL 30", "10 SLOW 1 EVERY 7"])
 @pytest.mark.parametrize(("node", "tick"), [(Turns, None), (Early, 15), (Watchful, 20)])
-def test_a_peer_that_has_missed_its_timer_counts_only_if_the_invariant_asks(node, fault, tick):
+def test_a_peer_with_an_overdue_timer_counts_only_in_invariants_taking_paused(node, fault, tick):
     assert verdict("invariant", node, fault, ticks=40).violated_at == tick

@@ -53,10 +53,10 @@ def test_without_a_look_timers_are_arcs_and_lists_are_cells():
 def test_a_look_has_label_color_timer_arrows_and_cells():
     cells = '{"a": Cell(self.now, "red", hollow=True), 7: "plain"}'
     start = 'return Look(f"I am\\n{self.id}", "blue", timer=self.retry, arrow={3, 1}'
-    one = looks(look_of(f"{start}, cells={cells})"))[1]
-    assert (one.label, one.color, one.arrows) == (["I am", "2"], "blue", [1, 3])
-    assert one.arc == TimerView("retry", 3, 1)
-    assert one.row.cells == [CellView("a", "2", "red", True), CellView("7", "plain")]
+    look = looks(look_of(f"{start}, cells={cells})"))[1]
+    assert (look.label, look.color, look.arrows) == (["I am", "2"], "blue", [1, 3])
+    assert look.arc == TimerView("retry", 3, 1)
+    assert look.row.cells == [CellView("a", "2", "red", True), CellView("7", "plain")]
 
 
 def test_a_crashed_peer_keeps_only_its_cells_and_only_with_a_disk():
@@ -73,8 +73,8 @@ def test_a_long_list_shows_its_end_and_a_large_group_only_labels():
     method = look_of('return Look("x" * 99, 1, cells=range(100))')
     cells = looks(method)[0].row.cells
     assert (len(cells), cells[-1]) == (MAX_CELLS, CellView(100, "99"))
-    one = looks(method, peers=MAX_DETAILED + 1)[0]
-    assert (one.label, one.color, one.row) == (["x" * 23 + "…"], "teal", None)
+    look = looks(method, peers=MAX_DETAILED + 1)[0]
+    assert (look.label, look.color, look.row) == (["x" * 23 + "…"], "teal", None)
 
 
 @pytest.mark.parametrize(
@@ -91,12 +91,12 @@ def test_a_long_list_shows_its_end_and_a_large_group_only_labels():
     ],
 )
 def test_a_mistake_in_a_look_is_named_with_its_line(body, error):
-    one = looks(look_of(body))[0]
-    assert one.error.startswith("mine.py:12: ")
-    assert error in one.error
+    look = looks(look_of(body))[0]
+    assert look.error.startswith("mine.py:12: ")
+    assert error in look.error
 
 
-def test_a_run_is_the_same_whether_it_is_drawn_or_not():
+def test_drawing_a_look_does_not_change_the_run():
     body = 'self.log.pop(); self.x = self.disk["x"] = 1; '
     body += 'return Look(self.seen["by"][self.store.get(1)])'
     watched, unseen = (rs.Cluster(scenario(look_of(body))) for _ in range(2))
@@ -111,12 +111,12 @@ def test_only_a_snapshot_calls_the_look(capsys):
     assert capsys.readouterr().out == ""
 
 
-def test_members_called_look_label_or_color_mean_nothing():
+def test_attributes_named_look_label_or_color_do_not_affect_drawing():
     methods = "    label = color = 'mine'\n    def look(self): raise SystemExit\n"
     assert looks(methods) == looks()
 
 
-def test_a_class_of_a_notebook_has_its_look():
+def test_a_notebook_class_can_define_a_look():
     class Mine(rs.Node):
         def _look_(self):
             return rs.Look(self.id)
@@ -131,7 +131,7 @@ def captions(played):
     return [(step.tick, step.text.partition("\n")[0]) for step in story.steps]
 
 
-def test_a_sentence_is_a_caption_and_stays_text():
+def test_say_becomes_a_story_caption_without_markdown_formatting():
     assert captions(scenario())[1] == (
         11,
         "Peers 1, 2 and 3: “I wake \N{ASTERISK OPERATOR}up\N{ASTERISK OPERATOR}.”",
@@ -139,11 +139,11 @@ def test_a_sentence_is_a_caption_and_stays_text():
 
 
 @pytest.mark.slow
-def test_the_story_of_raft_tells_both_elections_in_the_words_of_its_peers():
+def test_the_story_of_raft_quotes_the_winners_of_both_elections():
     told = captions(scenario_of(rs.load("raft").code))
     assert [text for _, text in told if "I lead" in text or "crashes" in text] == [
         "Peer 5: “I have 3 votes, a majority, so I lead term 1.”",
         "Peer 5 crashes.",
         "Peer 3: “I have 3 votes, a majority, so I lead term 2.”",
     ]
-    assert told == sorted(told, key=lambda one: one[0])
+    assert told == sorted(told, key=lambda caption: caption[0])

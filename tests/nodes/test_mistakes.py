@@ -28,12 +28,12 @@ def refusal(played):
     ],
 )
 @pytest.mark.parametrize("given", ["self.wait", "lambda: self.wait()"])
-def test_a_timer_that_would_never_run_is_refused(method, given):
+def test_an_async_or_generator_timer_callback_is_refused(method, given):
     played = scenario(f"def start(self): self.after(2, {given})\n{method}")
     assert refusal(played).startswith("mine.py:4: wait must return at once, without async or yield")
 
 
-def test_a_timer_may_return_anything_else():
+def test_a_timer_callback_may_return_a_generator_expression():
     body = "def start(self): self.after(2, self.some)\ndef some(self): return (n for n in [1])"
     assert rs.run(scenario(body)).properties.kept.all()
 
@@ -42,14 +42,14 @@ def test_a_timer_may_return_anything_else():
     "method",
     ["def add(self) -> None: yield", "async def start(self): pass", "def judge(self, _): yield"],
 )
-def test_so_is_such_a_method_of_a_workload(method):
+def test_an_async_or_generator_workload_method_is_refused(method):
     source = f"import ringscope as rs\nclass W(rs.Workload):\n def add(self): pass\n {method}\n"
     source += "class Mine(rs.Node):\n workload = W\n def add(self, client): self.reply(client)\n"
     played = scenario_of(from_source("mine", source + "SCENARIO = 'MAX_NNB: 1'"))
     assert refusal(played).startswith("mine.py:4: the workload's ")
 
 
-def test_a_cancel_that_misses_its_timer_is_refused():
+def test_cancelling_a_timer_with_a_mutated_argument_is_refused():
     played = scenario(f"def start(self): {MISSING_CANCEL}{RING}")
     assert refusal(played).startswith("mine.py:3: this cancels nothing; an argument")
 
@@ -59,14 +59,14 @@ def test_a_timer_that_is_not_set_may_be_cancelled():
     assert [*rs.run(scenario(f"def start(self): {calls}{RING}")).attributes.tick] == [5, 5, 5]
 
 
-def test_a_mistake_after_the_first_check_is_found_too(monkeypatch):
+def test_a_mistake_after_the_initially_checked_turns_is_refused(monkeypatch):
     monkeypatch.setattr(determinism, "CHECKED_TURNS", 60)
     body = f"def start(self): self.after(51, self.late)\ndef late(self): {MISSING_CANCEL}{RING}"
     played = rs.load(scenario(body, ticks=60))
     assert "this cancels nothing" in refusal(played)
 
 
-def test_a_stored_run_plays_as_it_did_with_one_warning(caplog):
+def test_an_ineffective_cancel_only_warns_under_rules_9(caplog):
     played = scenario(f"def start(self): {MISSING_CANCEL}{RING}")
     assert [*rs.run(played, rules=9).attributes.tick] == [7, 7, 7]
     assert caplog.text.count("mine.py:3: this cancels nothing") == 1
@@ -87,24 +87,24 @@ def with_claim(name, statement):
 
 @pytest.mark.parametrize("name", ["invariant", "eventually"])
 @pytest.mark.parametrize("change", ["items.reverse()", "send(1, 'items', items=0)"])
-def test_a_claim_that_changes_what_peers_do_is_refused(name, change):
+def test_an_invariant_or_condition_changing_peer_behaviour_is_refused(name, change):
     said = refusal(with_claim(name, f"nodes[1].{change}"))
     assert said.startswith(f"mine.py:8: {name} changes the node of peer 2, but may only look")
 
 
-def test_one_that_only_keeps_notes_on_a_node_gets_a_warning(caplog):
+def test_an_invariant_setting_an_unused_node_attribute_gets_a_warning(caplog):
     assert rs.run(with_claim("invariant", "nodes[1].seen = True")).properties.kept.all()
     assert caplog.text.count("mine.py:8: invariant changes the node of peer 2") == 1
 
 
-def test_one_that_only_looks_gets_none(caplog):
+def test_a_read_only_invariant_gets_no_warning(caplog):
     looking = "nodes.reverse(); nodes[0].store.get('tea'); sorted(nodes[0].items)"
     assert rs.run(with_claim("invariant", looking)).properties.kept.all()
     assert caplog.text == ""
 
 
 @pytest.mark.parametrize("name", ["invariant", "eventually"])
-def test_a_claim_with_yield_does_not_hold(name):
+def test_an_invariant_or_condition_with_yield_does_not_hold(name):
     played = scenario(f"@staticmethod\ndef {name}(nodes): yield True", ticks=120)
     verdict = rs.run(played).properties.set_index("name").loc[name]
     assert (verdict.kept, "it returned a generator" in verdict.text) == (False, True)

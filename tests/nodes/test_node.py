@@ -33,7 +33,9 @@ class Played(list):
         self.nodes = [runner.node for runner in self.cluster.nodes]
 
     def of(self, kind, *fields):
-        return [tuple(getattr(one, name) for name in fields) for one in self if type(one) is kind]
+        return [
+            tuple(getattr(event, name) for name in fields) for event in self if type(event) is kind
+        ]
 
 
 def test_a_message_arrives_in_the_next_tick_as_a_copy_for_each_receiver():
@@ -73,7 +75,7 @@ def test_only_the_disk_survives_a_crash_and_only_with_keep():
     assert [node.disk["starts"] for node in played.nodes] == [2, 1, 1]
 
 
-def test_peers_come_and_go():
+def test_a_node_sees_joining_peers_and_can_send_while_leaving():
     body = """
         def leave(self): self.send(self.peers, "bye")
         def on_bye(self, sender): self.gone = sender
@@ -91,7 +93,7 @@ def test_changes_of_attributes_are_events():
 # --- members ---
 
 
-def test_gossip_keeps_the_list_of_a_node_that_only_reads_it():
+def test_built_in_gossip_maintains_members_for_a_node_only_reading_them():
     played = Played("def members_changed(self): self.last = self.members", "5 FAIL 2")
     assert played.nodes[0].last == [1, 3]
 
@@ -100,7 +102,7 @@ def holders(node):
     return node.replicas("tea")
 
 
-def test_it_is_seen_who_uses_members_and_who_sets_them():
+def test_indirect_reads_of_members_and_a_members_property_are_detected():
     class Indirect(rs.Node):
         def on_plan(self, sender, plan):
             plan.members = plan.replicas = holders(self)
@@ -110,13 +112,15 @@ def test_it_is_seen_who_uses_members_and_who_sets_them():
     assert derived.cluster.snapshot().peers[0].known_by == 2
 
 
-def test_changes_of_its_own_list_are_events():
+def test_changes_of_members_and_suspects_are_membership_events():
     played = Played("""
         def tick(self):
             self.members = {1, 2} if self.id == 1 and 12 <= self.now < 20 else {self.id}
             self.suspects = {2} if self.now == 15 else set()
     """)
-    changes = [one for one in played if isinstance(one, events.MembershipEvent) and one.tick]
+    changes = [
+        event for event in played if isinstance(event, events.MembershipEvent) and event.tick
+    ]
     kinds = (
         events.MembersJoined,
         events.MembersSuspected,
@@ -128,9 +132,9 @@ def test_changes_of_its_own_list_are_events():
     ]
 
 
-def test_an_early_removal_of_a_live_member_counts():
+def test_an_early_removal_of_a_live_member_violates_accuracy():
     hasty = scenario("def tick(self): self.members = self.peers[: 3 if self.now < 5 else 2]")
-    assert {one.name: one.violated_at for one in rs.judge_run(hasty)}["accuracy"] == 5
+    assert {verdict.name: verdict.violated_at for verdict in rs.judge_run(hasty)}["accuracy"] == 5
     [row] = rs.sweep(hasty, rs.measures.false_alarms, rs.measures.traffic, seeds=[1]).itertuples()
     assert (row.false_removals, row.store_bytes) == (2, None)
 
@@ -166,7 +170,7 @@ def test_a_write_is_traced_to_its_operation_through_messages_and_timers(write):
     assert played.of(events.OperationEnded, "tick", "outcome") == [(8, "success")]
 
 
-def test_a_store_on_the_disk_comes_back():
+def test_a_store_kept_on_disk_survives_a_restart():
     body = """
         def start(self): self.store = self.disk.setdefault("keys", {})
         def create(self, client, key, value): self.store[key] = value
@@ -177,7 +181,7 @@ def test_a_store_on_the_disk_comes_back():
     assert ended == [("failure", None), ("lost", "green"), ("success", "green")]
 
 
-def test_a_client_times_out_and_cannot_ask_for_what_has_no_handler():
+def test_an_unanswered_operation_times_out_and_an_unhandled_operation_is_rejected():
     played = Played("def read(self, client, key): pass", "5 READ tea", "6 DELETE tea")
     assert played.of(events.OperationEnded, "tick", "outcome") == [(15, "timeout")]
     assert played.of(events.ActionRejected, "reason") == [("The node mine has no handler delete.",)]
@@ -186,7 +190,7 @@ def test_a_client_times_out_and_cannot_ask_for_what_has_no_handler():
 # --- errors ---
 
 
-def test_an_exception_crashes_its_peer_and_says_where():
+def test_an_exception_crashes_its_peer_and_is_reported_with_line_and_message():
     played = Played("""
         def start(self): self.id == 1 and self.send(2, "ask", key="tea")
         def on_ask(self, sender, key):
@@ -200,7 +204,7 @@ def test_an_exception_crashes_its_peer_and_says_where():
     assert played.cluster.live_members() == [1, 3]
 
 
-def test_a_scenario_may_restart_such_a_peer():
+def test_a_peer_crashed_by_an_exception_can_be_restarted():
     assert Played("def start(self): 1 / self.now", "5 RESTART 2").cluster.live_members() == [2]
 
 
@@ -227,7 +231,7 @@ def test_a_scenario_may_restart_such_a_peer():
     ],
 )
 @pytest.mark.slow
-def test_a_common_mistake_gets_its_sentence(line, said):
+def test_a_common_mistake_in_a_handler_gets_a_specific_error_message(line, said):
     played = Played(f"def start(self):\n    {line}\ndef on_ping(self, sender): pass", peers=1)
     [(file, error)] = played.of(events.NodeFailed, "file", "error")
     assert file == "mine.py"
@@ -258,7 +262,7 @@ def test_an_invariant_is_a_property(check):
             """All three run."""
             {check} len(nodes) == 3
     '''
-    assert [(one.name, one.kept) for one in rs.judge_run(scenario(body))] == [
+    assert [(verdict.name, verdict.kept) for verdict in rs.judge_run(scenario(body))] == [
         ("code", True), ("invariant", True),
     ]  # fmt: skip
     _, invariant = rs.judge_run(scenario(body, "7 FAIL 2"))
@@ -269,14 +273,14 @@ def test_an_invariant_is_a_property(check):
 # --- the same run every time ---
 
 
-def test_chance_from_a_source_that_is_not_watched_is_found_too():
+def test_randomness_from_an_unwatched_source_is_detected():
     source = "__import__('tempfile').mktemp()[-8:]"
     body = f"def tick(self): self.now == 4 and self.send(2, 'n', n={source})\n"
     found = find_nondeterminism(scenario(body + "def on_n(self, sender, n): pass"))
     assert "at tick 4 one run has peer 1 sending peer 2 n {'n': " in found
 
 
-def test_its_own_chance_follows_the_seed_and_tracing_changes_nothing():
+def test_self_random_follows_the_seed_and_tracing_changes_nothing():
     chancy = scenario("def tick(self): self.n = len(self.members) / self.random.randrange(40)")
     assert find_nondeterminism(chancy) is None
     hashes = [state_hash(run(chancy, seed, trace=on)) for seed in (1, 2) for on in (True, False)]
@@ -300,21 +304,21 @@ class Counting(rs.Node):
 
 
 @pytest.mark.slow
-def test_a_run_keeps_the_class_and_the_globals_that_it_was_made_with(monkeypatch):
+def test_a_run_is_unaffected_by_later_changes_to_globals_of_its_class(monkeypatch):
     first = rs.run(Counting)
     monkeypatch.setitem(globals(), "STEP", 2)
     second = rs.run(Counting)
     assert first.id != second.id == rs.run(Counting).id
-    assert [max(one.attributes["value"]) for one in (first, second)] == [199, 398]
+    assert [max(result.attributes["value"]) for result in (first, second)] == [199, 398]
 
 
 @pytest.mark.slow
-def test_the_loops_of_a_class_are_bounded_too(monkeypatch):
+def test_an_endless_loop_in_a_notebook_class_is_stopped(monkeypatch):
     monkeypatch.setitem(globals(), "STEP", 0)
     assert "this loop has not ended" in repr(rs.run(Counting))
 
 
-def test_a_class_with_chance_of_its_own_is_refused():
+def test_a_class_using_global_randomness_is_refused():
     class Dice(rs.Node):
         def start(self):
             self.face = random.random()

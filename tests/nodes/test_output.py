@@ -35,7 +35,7 @@ def on_the_page(source, peers=2):
 
 
 def said(history):
-    return [(one.tick, one.peer, one.text) for one in history.marks if one.lane == "said"]
+    return [(mark.tick, mark.peer, mark.text) for mark in history.marks if mark.lane == "said"]
 
 
 def test_peers_that_say_the_same_in_a_tick_share_a_mark():
@@ -46,16 +46,16 @@ def test_peers_that_say_the_same_in_a_tick_share_a_mark():
     ]
 
 
-def test_printed_lines_reach_the_page_by_peer_and_tick_and_still_the_terminal(capsys):
-    lines = [(one.tick, one.peer, one.text) for one in on_the_page(TALKER).output]
+def test_printed_lines_reach_both_the_page_and_the_terminal(capsys):
+    lines = [(line.tick, line.peer, line.text) for line in on_the_page(TALKER).output]
     assert lines == [(1, 1, "two"), (1, 1, "lines 1"), (2, 2, "two"), (2, 2, "lines 2")]
     assert capsys.readouterr().out == "two\nlines 1two\nlines 2"
 
 
-def test_what_is_printed_is_no_part_of_the_run():
+def test_printed_output_affects_neither_determinism_nor_events():
     source = TALKER.replace('self.id, end=""', "object()")
     assert find_nondeterminism(scenario(source)) is None
-    assert not any(type(one) is events.NodePrinted for one in played(source))
+    assert not any(type(event) is events.NodePrinted for event in played(source))
 
 
 def played(source):
@@ -63,22 +63,22 @@ def played(source):
     return [event for tick in ticks for event in tick.events]
 
 
-def test_the_line_before_an_exception_is_kept():
+def test_a_line_printed_before_an_exception_is_kept():
     source = TALKER.replace('end="")', 'end=""); 1 / 0')
     assert on_the_page(source, 1).output[-1].text == "lines 1"
 
 
-def test_a_flood_ends_with_a_note(monkeypatch):
+def test_too_much_output_is_cut_off_with_a_note(monkeypatch):
     monkeypatch.setattr(node_output, "MAX_LINES", 3)
     monkeypatch.setattr(node_output, "MAX_SENTENCES", 1)
     history = on_the_page(TALKER)
-    assert [one.peer for one in history.output] == [1, 1, 2, None]
+    assert [line.peer for line in history.output] == [1, 1, 2, None]
     assert said(history)[1:] == [
         (1, None, "The peers have said 1 sentences; later ones are not shown.")
     ]
 
 
-def test_a_long_turn_and_a_long_line_are_cut_and_any_text_can_be_sent(capfd):
+def test_long_output_is_truncated_and_control_characters_are_replaced(capfd):
     source = TALKER.replace('print("two', 'print("\\x1b" + "x" * 20_000 + "two')
     first, second = on_the_page(source, 1).output
     assert first.text == " " + "x" * (node_output.MAX_WIDTH - 2) + "…"
@@ -94,7 +94,7 @@ def test_a_long_turn_and_a_long_line_are_cut_and_any_text_can_be_sent(capfd):
         ("Mixin, Node", "pass"),
     ],
 )
-def test_a_node_keeps_a_say_of_its_own(bases, body):
+def test_a_node_can_override_say(bases, body):
     found = played(f"""
 from ringscope import Node
 class Mixin:
@@ -103,4 +103,7 @@ class Old({bases}):
     {body}
     def start(self): self.say(1, 2)
 """)
-    assert [one.attributes["heard"] for one in found if type(one) is events.NodeChanged] == [3, 3]
+    assert [event.attributes["heard"] for event in found if type(event) is events.NodeChanged] == [
+        3,
+        3,
+    ]

@@ -68,7 +68,7 @@ def lamp(form, is_on, declared="pass"):
         ("eventually", GOES_OUT, "violated", 150),
     ],
 )
-def test_form_of_a_condition_decides_whether_it_may_be_false_again(
+def test_form_of_a_condition_decides_whether_a_relapse_is_a_violation(
     form, is_on, standing, violated_at
 ):
     verdict = verdict_of("eventually", lamp(form, is_on))
@@ -83,7 +83,7 @@ def test_form_of_a_condition_decides_whether_it_may_be_false_again(
         ["5 DUPLICATE MESSAGES hello AFTER 40 UNTIL 20"],
     ],
 )
-def test_fault_gives_a_condition_that_has_to_stay_true_new_time(lines):
+def test_fault_extends_the_deadline_of_an_eventually_always_condition(lines):
     assert verdict_of("eventually", lamp("eventually_always", "self.now != 100"), *lines).passed
 
 
@@ -102,7 +102,7 @@ def test_run_warns_about_a_plain_condition_that_relapses(tmp_path, monkeypatch, 
     assert (result.exit_code, warning in result.stderr) == (0, warns)
 
 
-def test_helper_with_a_new_prefix_stays_a_helper_and_gets_a_note():
+def test_eventually_always_called_by_other_code_is_not_checked_and_gets_a_note():
     source = lamp_source("eventually_always", "self.eventually_always([])")
     code = from_source("lamp", source)
     assert (code.eventualities, code.flawed_claims) == ([], {})
@@ -120,7 +120,7 @@ def test_why_marks_the_peers_for_which_a_condition_is_false():
     assert "Peer 1" not in text
 
 
-def test_why_calls_a_relapse_a_relapse():
+def test_why_reports_a_relapsed_condition_as_not_staying_true():
     assert "did not stay true" in why_eventually("eventually_always", FLICKERS).headline
 
 
@@ -178,7 +178,7 @@ def test_detector_that_is_only_slow_has_no_relapse(name):
         (NeverRemoves, ["0 DELAY 1-2", "20 FAIL 3"], "violated"),
     ],
 )
-def test_lists_are_due_under_loss_and_delay_but_not_across_a_cut(node, lines, standing):
+def test_completeness_is_due_under_loss_and_delay_but_not_partition_or_pause(node, lines, standing):
     assert verdict_of("completeness", node, *lines).standing == standing
 
 
@@ -223,7 +223,7 @@ READS = [f"150 READ tea VIA {peer}" for peer in (1, 2, 3)]
     ("node", "rules", "standing"),
     [(Swings, 11, "violated"), (Swings, 10, "holds"), (Ages, 11, "holds")],
 )
-def test_copies_may_change_to_a_new_value_but_not_back_to_an_old_one(node, rules, standing):
+def test_copies_may_change_to_a_new_value_but_not_back_to_an_old_value(node, rules, standing):
     assert verdict_of("convergence", node, *WRITES, rules=rules).standing == standing
 
 
@@ -314,6 +314,6 @@ def test_verdict_is_the_same_with_and_without_store(node, name, faults, standing
     assert verdict_of(name, node, *WRITES, *faults, *READS).standing == standing
 
 
-def test_write_outside_the_store_is_not_lost_until_every_peer_lacks_it():
+def test_durability_outside_the_store_is_unchecked_until_every_peer_is_read():
     faults = "15 CUT FROM 1 TO 2,3 UNTIL 25", "30 FAIL 1", "31 RESTART 1"
     assert verdict_of("durability", Private, *WRITES, *faults, *READS[:2]).is_unchecked

@@ -37,7 +37,7 @@ def errors_of(file: Path, settings: str = "MAX_NNB: 10") -> NodeErrors:
 
 
 @pytest.mark.slow
-def test_a_flood_is_named_with_its_line_and_what_each_message_causes(tmp_path):
+def test_a_message_flood_is_reported_with_its_line_and_amplification(tmp_path):
     scenarios = course_scenarios(node_code(written(tmp_path, HELLO, HELLO)))
     [check] = grade_seed(scenarios[:1], 1).properties
     [cause] = check.explanation.defects
@@ -56,7 +56,9 @@ def test_a_flood_is_named_with_its_line_and_what_each_message_causes(tmp_path):
         (28, "MAX_NNB: 10\nRULES: 9", False),
     ],
 )
-def test_the_limit_grows_with_the_group_and_spares_old_runs(tmp_path, times, settings, is_stopped):
+def test_the_flood_limit_grows_with_the_group_and_is_off_under_rules_9(
+    tmp_path, times, settings, is_stopped
+):
     file = written(tmp_path, f"for _ in range({times}): {HELLO}")
     assert bool(errors_of(file, settings).stop) == is_stopped
 
@@ -64,12 +66,12 @@ def test_the_limit_grows_with_the_group_and_spares_old_runs(tmp_path, times, set
 @pytest.mark.slow
 def test_the_second_endless_loop_stops_the_run(tmp_path):
     errors = errors_of(written(tmp_path, "while self.now > 5: pass"))
-    assert [one.limit for one in errors.events] == [None, "time"]
+    assert [event.limit for event in errors.events] == [None, "time"]
     assert errors.text.endswith("Ringscope stopped all peers at tick 6.")
 
 
 @pytest.mark.slow
-def test_a_grade_book_plays_a_flood_to_its_end(tmp_path, monkeypatch):
+def test_a_grade_book_run_is_not_stopped_by_a_message_flood(tmp_path, monkeypatch):
     file = written(tmp_path, f"for _ in range(28 * (self.now < 50)): {HELLO}")
     (conf := tmp_path / "short.conf").write_text("MAX_NNB: 10\nTICKS: 60\nAT 55 FAIL 2\n", "utf-8")
     assert errors_of(file).stop

@@ -78,7 +78,7 @@ def node(head, body, ticks=12):
 
 
 def ticking(*statements):
-    return "def tick(self):\n" + "".join(f"    {one}\n" for one in statements)
+    return "def tick(self):\n" + "".join(f"    {statement}\n" for statement in statements)
 
 
 def table(expression):
@@ -129,12 +129,12 @@ SHARED = {
 
 
 @pytest.mark.parametrize("way", SHARED)
-def test_shared_state_is_named_with_the_line_that_changes_it(way):
+def test_shared_state_is_reported_with_the_line_of_the_change(way):
     head, body, name = SHARED[way]
     scenario, lines = node(head, body)
     [line] = [number for number, text in enumerate(lines, 1) if text.endswith("# here")]
     assert find_nondeterminism(scenario).startswith(f"mine.py:{line}: this line changes {name}")
-    assert not [one for one in scenario.code.shared.changed() if one.can_be_written]
+    assert not [state for state in scenario.code.shared.changed() if state.can_be_written]
 
 
 @pytest.mark.parametrize(
@@ -203,7 +203,7 @@ HARMLESS = {
 
 
 @pytest.mark.parametrize("what", HARMLESS)
-def test_what_no_peer_depends_on_is_harmless(what, capsys, caplog):
+def test_shared_state_not_affecting_any_peer_is_accepted(what, capsys, caplog):
     scenario, _ = node(*HARMLESS[what])
     assert find_nondeterminism(scenario) is None
     assert (*capsys.readouterr(), caplog.text) == ("", "", "")
@@ -234,13 +234,13 @@ def test_each_peer_of_each_run_has_its_own_copy_of_a_value_in_the_class(kind, ca
     assert caplog.text == ""
 
 
-def test_those_copies_leave_a_run_as_it_was():
+def test_per_peer_copies_of_class_values_do_not_change_the_state_hash():
     body = ticking("self.n = self.now")
     plain, with_table = (node(TYPES, head + body)[0] for head in ("", "T = deque([1]), []\n"))
     assert state_hash(run(with_table)) == state_hash(run(plain))
 
 
-def test_the_oldest_rules_keep_sharing_them(capsys):
+def test_class_values_stay_shared_under_rules_7(capsys):
     scenario, _ = node(TYPES, "v = deque()\ndef start(self): self.v.append(0); print(len(self.v))")
     run(scenario.with_(rules=7))
     assert capsys.readouterr().out.split() == ["1", "2", "3"]
@@ -253,7 +253,7 @@ def test_an_object_that_is_compared_by_identity_is_not_copied(caplog):
 
 
 @pytest.mark.parametrize(("made", "change"), [("Box()", "self.v.n += 1"), ("0", "Mine.v += 1")])
-def test_what_stays_shared_in_the_class_is_named_once_if_it_changes(made, change, caplog):
+def test_a_change_to_a_shared_class_value_gets_a_single_warning(made, change, caplog):
     scenario, _ = node(TYPES, f"v = {made}\n" + ticking(change))
     assert rs.run(scenario).properties.kept[0]
     [warning] = caplog.messages
@@ -261,7 +261,7 @@ def test_what_stays_shared_in_the_class_is_named_once_if_it_changes(made, change
 
 
 @pytest.mark.parametrize("kind", OWN)
-def test_each_model_of_a_workload_has_its_own_copy_too(kind):
+def test_each_workload_model_has_its_own_copy_of_a_class_value(kind):
     made, change, read = OWN[kind]
     model = f"class W(rs.Workload):\n id, v = 1, {made}\n def add(self): {change}; return {read}"
     body = "workload = W\ndef add(self, client): self.reply(client, [1])"
@@ -270,14 +270,14 @@ def test_each_model_of_a_workload_has_its_own_copy_too(kind):
         assert rs.run(scenario, "AT 5 ADD VIA 1").properties.kept.all()
 
 
-def test_and_what_its_models_share_is_named(caplog):
+def test_a_value_shared_by_workload_models_gets_a_warning(caplog):
     model = "class W(rs.Workload):\n v = Box()\n def add(self) -> None: self.v.n += 1"
     scenario, _ = node(f"{TYPES}\n{model}", "workload = W\ndef add(self, c): self.reply(c)")
     assert rs.run(scenario, "AT 5 ADD VIA 1").properties.kept.all()
     assert "W.v.n changes" in caplog.text
 
 
-def test_a_log_that_a_handler_sets_up_has_each_line_of_the_real_run_once(capsys):
+def test_a_logger_set_up_by_a_handler_writes_each_line_only_once(capsys):
     scenario, _ = node(
         "import logging\nlog, READY = logging.getLogger('once'), []",
         ticking(
@@ -290,18 +290,18 @@ def test_a_log_that_a_handler_sets_up_has_each_line_of_the_real_run_once(capsys)
     logging.getLogger("once").handlers.clear()
 
 
-def test_a_drawn_constant_of_a_helper_is_named():
+def test_a_random_constant_in_a_helper_module_is_reported():
     Path("helper.py").write_text("import random\nLIMIT = random.randint(5, 9)")
     scenario, _ = node("from helper import LIMIT", ticking("self.n = LIMIT"))
     assert find_nondeterminism(scenario).startswith("helper.py:2: this line draws")
 
 
-def test_a_helper_that_changes_its_own_variable_is_named():
+def test_a_helper_module_changing_its_own_global_is_reported():
     scenario, _ = node("from helper import note", ticking("self.n = len(note(self.id, 0))"))
     assert find_nondeterminism(scenario).startswith("helper.py:4: this line changes TABLE")
 
 
-def test_a_class_of_a_notebook_is_examined_too():
+def test_a_notebook_class_is_checked_for_shared_state_and_the_real_clock():
     seen = {}
 
     class Closure(rs.Node):
@@ -323,7 +323,7 @@ def test_a_class_of_a_notebook_is_examined_too():
 @pytest.mark.slow
 @pytest.mark.parametrize("command", ["run", "grade", "verify", "hunt", "run read --node"])
 @pytest.mark.parametrize(("source", "said"), [(GLOBAL_DICT, SHARES), (WALL_CLOCK, CLOCK)], ids="ab")
-def test_each_command_names_it(command, source, said):
+def test_each_command_reports_shared_state_and_the_real_clock(command, source, said):
     Path("mine.py").write_text(source + "SCENARIO = 'MAX_NNB: 3\\nTICKS: 30'")
     done = CliRunner().invoke(main, f"{command} mine.py")
     assert (done.exit_code, said in " ".join(done.output.split())) == (
@@ -333,19 +333,21 @@ def test_each_command_names_it(command, source, said):
 
 
 @pytest.mark.slow
-def test_it_earns_no_points_and_passes_no_step():
+def test_a_nondeterministic_node_earns_no_points_and_fails_an_exercise_step():
     scenario, *_ = course_scenarios(from_source("mine", GLOBAL_DICT + "# live"))
     engine = RunEngine(RunInputs.of(scenario), "live")
     engine.finish()
     for section in engine.grade(scenario.ticks, False).mp1, grade_seed([scenario], 2).mp1:
         assert (section.total, section.max, SHARES in section.checks[0].reason) == (0, 30, True)
-    step = next(one for one in exercises().values() if one.node == "detector").steps[0]
+    step = next(exercise for exercise in exercises().values() if exercise.node == "detector").steps[
+        0
+    ]
     result = check_step(step, from_source("mine", WALL_CLOCK + "# step"))
     assert (result.passed, CLOCK in result.reason) == (False, True)
 
 
 @pytest.mark.parametrize("statement", ["T[self.id] = 1; self.n = len(T)", "self.n = time() > 0"])
-def test_what_happens_only_late_is_found_after_the_run(statement, monkeypatch):
+def test_late_nondeterminism_is_found_after_the_run(statement, monkeypatch):
     monkeypatch.setattr(determinism, "CHECKED_TURNS", 60)
     head = "from time import time\nT = {}" if "time" in statement else "pass\nT = {}"
     scenario, _ = node(head, ticking(f"if self.now > 50: {statement}"), ticks=60)
@@ -354,7 +356,7 @@ def test_what_happens_only_late_is_found_after_the_run(statement, monkeypatch):
         _ = run.history
 
 
-def test_a_run_of_release_0_8_opens_with_a_warning(caplog):
+def test_shared_state_only_warns_under_rules_7(caplog):
     text = "RULES: 7\nMAX_NNB: 3\nTICKS: 30\nAT 10 FAIL 2"
     run = rs.run(parse_with_node(text, "old", "old.conf", from_source("mine", GLOBAL_DICT + "#")))
     assert run.properties.kept.all()
@@ -362,7 +364,7 @@ def test_a_run_of_release_0_8_opens_with_a_warning(caplog):
 
 
 @pytest.mark.slow
-def test_a_search_finds_what_only_a_fault_brings_about():
+def test_hunt_finds_shared_state_used_only_after_a_fault():
     body = "def on_beat(self, sender): self.heard = self.now\n" + ticking(
         "self.send(self.id % 3 + 1, 'beat')",
         "if self.now > vars(self).setdefault('heard', self.now) + 3: T.append(1); self.n = len(T)",

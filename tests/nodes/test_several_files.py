@@ -94,7 +94,7 @@ def limit_of(run):
 
 
 @pytest.mark.parametrize("spelling", SPELLINGS)
-def test_each_version_of_a_helper_is_another_node(spelling, tmp_path):
+def test_run_id_depends_on_the_content_of_helper_files_but_not_their_folder(spelling, tmp_path):
     head, start, others = SPELLINGS[spelling]
     search_path = [*sys.path]
     first = rs.run(write(tmp_path / "own", head, start, others))
@@ -112,21 +112,21 @@ def test_each_version_of_a_helper_is_another_node(spelling, tmp_path):
     ("spelling", "digest"),
     [("package", "97605c89ab0a"), ("search path", "d249d14ab884"), ("data", "4095db23bf3c")],
 )
-def test_a_node_is_the_same_on_each_system(spelling, digest, newline, tmp_path):
+def test_a_node_digest_does_not_depend_on_path_or_line_ends(spelling, digest, newline, tmp_path):
     path = write(tmp_path / "Zoë's files" / "own", *SPELLINGS[spelling], newline)
     assert load_node(path).reference == f"mine@{digest}"
 
 
 @pytest.mark.slow
-def test_the_files_travel_to_a_process_that_has_none_of_them(tmp_path):
-    scenarios = [rs.load(write(tmp_path / name / "own", *one)) for name, one in SPELLINGS.items()]
+def test_a_pickled_scenario_carries_its_helper_files_to_another_process(tmp_path):
+    scenarios = [rs.load(write(tmp_path / name / "own", *spec)) for name, spec in SPELLINGS.items()]
     shutil.rmtree(tmp_path)
     program = WORKER + "for one in pickle.load(sys.stdin.buffer): print(value(one))"
     said = subprocess.check_output([sys.executable, "-c", program], input=pickle.dumps(scenarios))
     assert said.split() == [b"15"] * len(SPELLINGS)
 
 
-def test_the_digest_of_one_file_is_that_of_its_text_whatever_lies_beside_it(tmp_path):
+def test_the_digest_of_a_single_file_node_ignores_neighbouring_files(tmp_path):
     others = {"unused.py": "1 / 0", "queue.py": NODE, "json/notes.txt": "", "time.py": "1 / 0"}
     path = write(tmp_path, HERE + "import json, queue, time", "queue.Queue, json.loads", others)
     assert load_node(path).reference == f"mine@{sha256(path.read_bytes()).hexdigest()[:12]}"
@@ -168,17 +168,15 @@ def test_an_exception_in_a_helper_is_named_with_its_file(tmp_path):
     assert "lib/timing.py:2: RuntimeError: this loop" in rs.run(path).properties.text[0]
 
 
-def test_a_folder_of_nodes_has_the_digests_of_today_and_of_the_main_file_alone(
-    tmp_path, monkeypatch
-):
+def test_a_node_is_found_by_name_full_digest_or_main_file_digest(tmp_path, monkeypatch):
     path = write(tmp_path, "", "import timing  # is found by digest", {"timing.py": ""})
     alone = f"mine@{sha256(path.read_bytes()).hexdigest()[:12]}"  # as release 0.8 had it
     del LOADED[whole := load_node(path).reference]
     monkeypatch.setenv(FOLDERS_VARIABLE, str(tmp_path))
-    assert [find_node(one).reference for one in (whole, "mine", alone)] == [whole, whole, alone]
+    assert [find_node(name).reference for name in (whole, "mine", alone)] == [whole, whole, alone]
 
 
-def test_a_copy_cannot_write_outside_its_folder(tmp_path):
+def test_a_stored_node_copy_cannot_write_outside_its_folder(tmp_path):
     text = load_node(write(tmp_path, *SPELLINGS["data"])).sources.text
     Path(tmp_path, "copy.py").write_text(text.replace("data/limit.txt", "../limit.txt"))
     with pytest.raises(rs.ScenarioError, match="this copy of a node is damaged"):
@@ -186,7 +184,7 @@ def test_a_copy_cannot_write_outside_its_folder(tmp_path):
 
 
 @pytest.mark.slow
-def test_a_class_travels_with_the_modules_that_a_notebook_has_imported(tmp_path, monkeypatch):
+def test_a_pickled_notebook_class_carries_its_imported_modules(tmp_path, monkeypatch):
     monkeypatch.syspath_prepend(tmp_path)
     (tmp_path / "my_timing.py").write_text("LIMIT = 15")
     write(tmp_path, "import my_timing", "self.limit = my_timing.LIMIT").rename(tmp_path / "my.py")
@@ -213,7 +211,7 @@ def test_a_class_travels_with_the_modules_that_a_notebook_has_imported(tmp_path,
         ("UTF-8", "Grüße", "DATA.read_text()", False),
     ],
 )
-def test_data_that_a_code_page_would_misread_need_their_encoding(
+def test_non_ascii_data_read_with_a_default_code_page_is_refused(
     default, text, read, is_refused, tmp_path, monkeypatch
 ):
     monkeypatch.setattr("locale.getpreferredencoding", lambda _: default)

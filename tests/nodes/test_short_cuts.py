@@ -25,7 +25,7 @@ VALUES = st.recursive(
         st.lists(inner)
         | st.lists(inner).map(deque)
         | st.dictionaries(KEYS, inner)
-        | inner.map(lambda one: SimpleNamespace(first=one, second=one))
+        | inner.map(lambda value: SimpleNamespace(first=value, second=value))
     ),
     max_leaves=30,
 )
@@ -33,7 +33,7 @@ VALUES = st.recursive(
 
 @pytest.mark.slow
 @given(VALUES)
-def test_a_short_text_is_the_beginning_of_the_whole(value):
+def test_short_text_equals_the_shortened_full_text(value):
     assert short_text(value) == shorten(as_text(value))
 
 
@@ -54,7 +54,7 @@ def test_a_set_is_described_with_its_shortest_elements_first():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("node", ["gossip", "swim"])
-def test_an_unchanged_member_list_is_copied_like_any_other(node, monkeypatch):
+def test_the_fast_path_for_unchanged_member_lists_changes_no_result(node, monkeypatch):
     scenario = rs.load(node, "AT 20 SKEW 2 BY 7 UNTIL 30\nAT 35 DROP 0.6 UNTIL 45")
 
     def played():
@@ -87,7 +87,7 @@ def test_a_passed_check_of_determinism_is_remembered_for_the_same_code(tmp_path)
             is_played("TURNS = []", "TURNS.append(1); self.turns = len(TURNS)")
 
 
-def test_ticks_without_a_turn_of_a_node_run_together_and_give_the_same_events():
+def test_advance_batches_idle_ticks_and_gives_the_same_events_as_step():
     class Sleeper(rs.Node):
         def start(self):
             self.after(20 + 9 * self.id, self.wake)

@@ -61,12 +61,16 @@ def played(*lines, node=Teller):
 
 
 def sent(events):
-    some = (one for one in events if isinstance(one, MessagesSent) and one.layer == "store")
-    return [f"{kind}>{to}" for one in some for kind, to in zip(one.kinds, one.targets, strict=True)]
+    some = (event for event in events if isinstance(event, MessagesSent) and event.layer == "store")
+    return [
+        f"{kind}>{to}"
+        for event in some
+        for kind, to in zip(event.kinds, event.targets, strict=True)
+    ]
 
 
 def crash(events):
-    [found] = [one for one in events if isinstance(one, PeerFailed)]
+    [found] = [event for event in events if isinstance(event, PeerFailed)]
     return found
 
 
@@ -82,16 +86,16 @@ def crash(events):
         ("AFTER SENDING each FROM 1 TO 2,4", "all>2 all>3 all>4 each>4 each>2"),
     ],
 )
-def test_only_what_was_sent_and_written_until_the_crash_counts(line, expected, capsys):
+def test_only_sends_and_disk_writes_before_a_mid_step_crash_take_effect(line, expected, capsys):
     cluster, events = played(f"AT 2 FAIL {line}")
     assert (sent(events), crash(events).tick) == (expected.split(), 5)
     assert cluster.disks == {1: {"log": ["before 1"]}}
-    assert not any(isinstance(one, NodeSaid) for one in events)
+    assert not any(isinstance(event, NodeSaid) for event in events)
     print("after the run")
     assert capsys.readouterr().out == "after the run\n"
 
 
-def test_it_waits_for_its_send_and_tells_what_was_left_undone():
+def test_a_mid_step_crash_waits_for_its_send_and_reports_the_skipped_work():
     cluster, events = played("AT 2 FAIL AFTER SENDING all FROM 1 TO 3 NUMBER 2")
     assert cluster.disks[1] == {"log": ["before 1", "after 1", "before 2"]}
     assert crash(events).tick == 10
@@ -103,9 +107,9 @@ def test_it_waits_for_its_send_and_tells_what_was_left_undone():
     )
 
 
-def test_a_client_may_be_answered_before_the_write():
+def test_a_crash_after_a_reply_loses_the_following_disk_write():
     cluster, events = played("AT 1 FAIL AFTER REPLY FROM 2", "AT 3 CREATE tea hot VIA 2")
-    assert [one.outcome for one in events if isinstance(one, OperationEnded)] == ["success"]
+    assert [event.outcome for event in events if isinstance(event, OperationEnded)] == ["success"]
     assert cluster.disks[2] == {}
     assert crash(events).within.clause == (
         "after answering a client and before writing tea to its disk"
@@ -113,7 +117,7 @@ def test_a_client_may_be_answered_before_the_write():
 
 
 @pytest.mark.parametrize("ending", ["AT 3 HEAL", "AT 3 FAIL 1\nAT 4 RESTART 1"])
-def test_one_that_is_ended_before_its_send_says_that_it_never_struck(ending):
+def test_a_crash_point_ended_before_its_send_is_reported_as_having_no_effect(ending):
     run = rs.run(f"{SCENARIO}AT 2 FAIL BEFORE SENDING all FROM 1\n{ending}", node=Teller)
     assert "never struck" in run.properties.set_index("name").text["faults"]
 
@@ -135,7 +139,7 @@ class Early(rs.Node):
         return all(node.ready for node in nodes + crashed)
 
 
-def test_neither_a_start_that_was_cut_short_nor_an_error_after_the_crash_counts():
+def test_an_interrupted_start_or_an_error_after_a_crash_is_no_violation():
     lines = "AT 0 FAIL AFTER SENDING hello FROM 1\nAT 0 FAIL AFTER SENDING bye FROM 2"
     verdicts = rs.run(f"MAX_NNB: 2\nTICKS: 9\n{lines}", node=Early).properties
     assert "violated" not in {*verdicts.standing}
@@ -154,15 +158,15 @@ def test_neither_a_start_that_was_cut_short_nor_an_error_after_the_crash_counts(
         "Fail after sending “node2” from 1 to 2-3",
     ],
 )
-def test_it_is_read_as_people_type_it(typed):
+def test_fail_after_sending_accepts_informal_spellings(typed):
     assert parse_action(typed, 5, 4).text == "FAIL AFTER SENDING node2 FROM 1 TO 2,3"
 
 
-def test_the_deed_names_only_the_peer_that_crashes():
+def test_the_description_of_a_mid_step_crash_names_only_the_crashing_peer():
     assert deed_of(parse_action("FAIL AFTER SENDING all FROM 1 TO 2", 5)).endswith("of peer 1")
 
 
-def test_an_unknown_kind_and_peers_without_steps_are_refused():
+def test_a_crash_point_with_an_unknown_kind_or_without_a_python_node_is_refused():
     with pytest.raises(ScenarioError, match="did you mean each"):
         scenario_with("AT 2 FAIL AFTER SENDING eahc FROM 1")
     with pytest.raises(ScenarioError, match="only a node that is a class in Python"):
@@ -186,10 +190,12 @@ class Atomic(Hopeful):
 
 
 @pytest.mark.slow
-def test_a_finding_says_that_it_needs_such_a_crash_and_where_that_was():
+def test_a_finding_reports_the_mid_step_crash_and_its_location():
     [finding] = rs.hunt(Hopeful)
     assert "partial_steps" in finding.needs
-    assert [one.split()[2:6] for one in finding.actions] == [["FAIL", "AFTER", "SENDING", "all"]]
+    assert [action.split()[2:6] for action in finding.actions] == [
+        ["FAIL", "AFTER", "SENDING", "all"]
+    ]
     assert "Peer 1 crashed after sending 'all' to peer" in finding.summary
     assert "Peer 1 crashed at tick 5 in step (Hopeful:" in finding.conf
 
@@ -200,12 +206,12 @@ class Killed(Hopeful):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("node", "faults"), [(Killed, "swarm"), (Hopeful, "crash")])
-def test_they_are_searched_wherever_crashes_are_allowed(node, faults):
+def test_hunt_tries_mid_step_crashes_wherever_crashes_are_allowed(node, faults):
     [finding] = rs.hunt(node, faults=[faults])
     assert (finding.faults, "partial_steps" in finding.needs) == (faults, True)
 
 
-def test_a_search_for_crashes_that_can_never_strike_is_refused():
+def test_a_hunt_for_impossible_crash_points_is_refused():
     with pytest.raises(ScenarioError, match="only a node that is a class in Python"):
         rs.hunt(faults=["fail after sending"])
     with pytest.raises(ScenarioError, match="did you mean all"):
@@ -213,7 +219,7 @@ def test_a_search_for_crashes_that_can_never_strike_is_refused():
 
 
 @pytest.mark.slow
-def test_a_node_whose_steps_are_atomic_gets_none_and_is_not_blamed_for_one():
+def test_a_node_assuming_atomic_steps_is_exempt_from_mid_step_crashes():
     assert not [*rs.hunt(Atomic, schedules=100)]
     run = rs.run(f"{SCENARIO}AT 2 FAIL AFTER SENDING all FROM 1 TO 2", node=Atomic)
     verdicts = run.properties.set_index("name")
@@ -231,14 +237,14 @@ class Recorder(list):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("node", [Teller, "paxos", "two-phase-commit"])
-def test_the_lines_of_a_random_crash_point_do_again_what_it_did(node):
+def test_random_mid_step_crashes_are_reproduced_by_their_scenario_lines(node):
     plan, crashes = RandomSchedules(scenario_with(node=node), faults=["swarm"]), 0
     for number in range(60):
         swarm, first, second = plan.draw(number), Recorder(), Recorder()
         assert isinstance(swarm, Swarm)
         lean = Cluster(swarm.scenario, seed=number, trace=False, is_lean=True)
         swarm.play(lean, EventDispatcher([first]))
-        if count := sum(bool(getattr(one, "within", None)) for one in first):
+        if count := sum(bool(getattr(event, "within", None)) for event in first):
             again, crashes = Cluster(swarm.played, seed=number), crashes + count
             while not again.finished:
                 EventDispatcher([second]).dispatch(again.step())

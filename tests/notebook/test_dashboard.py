@@ -33,7 +33,7 @@ os.kill(os.getpid(), signal.SIGKILL)
 
 @pytest.mark.slow
 @pytest.mark.skipif(not hasattr(os, "pidfd_open"), reason="it waits for the server by a pidfd")
-def test_it_plays_a_run_and_ends_with_the_process_even_if_that_is_killed(tmp_path: Path) -> None:
+def test_serve_shows_a_run_and_stops_when_its_parent_process_is_killed(tmp_path: Path) -> None:
     with subprocess.Popen(
         [sys.executable, "-c", KERNEL],
         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, start_new_session=True,
@@ -55,7 +55,9 @@ def test_it_plays_a_run_and_ends_with_the_process_even_if_that_is_killed(tmp_pat
     assert [*tmp_path.iterdir()] == [], "nothing is left of it"
 
 
-def test_behind_a_hub_it_says_what_to_do(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_serve_behind_jupyterhub_suggests_jupyter_server_proxy(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setenv("JUPYTERHUB_SERVICE_PREFIX", "/user/ann/")
     with pytest.raises(ValueError, match="install jupyter-server-proxy"):
         rs.serve()
@@ -78,7 +80,7 @@ for mood in ("calm", "cheerful"):
 
 
 @pytest.mark.slow
-def test_it_plays_each_version_of_a_class() -> None:
+def test_serve_runs_each_new_version_of_a_class() -> None:
     done = subprocess.run([sys.executable, "-c", CELL], capture_output=True, timeout=PATIENCE)
     assert done.returncode == 0, done.stderr.decode()
 
@@ -104,14 +106,16 @@ assert requests.get(f"http://127.0.0.1:{port}/healthz", headers={"Host": "own.ex
 
 
 @pytest.mark.slow
-def test_it_takes_a_port_and_imports_nothing_from_the_working_folder(tmp_path: Path) -> None:
+def test_serve_uses_the_given_port_and_imports_nothing_from_the_working_folder(
+    tmp_path: Path,
+) -> None:
     (tmp_path / "queue.py").write_text("raise SystemExit('a file that nobody named')")
     command = [sys.executable, "-P", "-c", ON_A_PORT]
     done = subprocess.run(command, capture_output=True, timeout=PATIENCE, cwd=tmp_path)
     assert done.returncode == 0, done.stderr.decode()
 
 
-def test_in_colab_it_says_what_to_do(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_serve_in_colab_suggests_proxy_port(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "google.colab", object())
     with pytest.raises(ValueError, match="proxyPort"):
         rs.serve()

@@ -31,7 +31,7 @@ def run() -> rs.Run:
     return rs.run(TEXT, seed=7)
 
 
-def test_importing_it_loads_nothing_heavy() -> None:
+def test_importing_ringscope_loads_no_heavy_modules() -> None:
     program = "import sys, ringscope as rs; print(*sys.modules); assert 'sweep' in dir(rs)"
     loaded = subprocess.run([sys.executable, "-c", program], capture_output=True, check=True)
     assert not {"numpy", "msgspec", "ringscope.scenario"} & set(loaded.stdout.decode().split())
@@ -50,7 +50,7 @@ def test_a_scenario_is_a_name_a_path_or_a_text_and_can_be_varied(tmp_path: Path)
         rs.load(TEXT, timeline="AT 40 FAIL 3")  # it is down already
 
 
-def test_it_says_in_a_line_what_is_worth_knowing(run: rs.Run) -> None:
+def test_repr_of_a_run_is_a_summary_line_and_survives_pickling(run: rs.Run) -> None:
     assert repr(run) == (
         f"Run {run.id} of scenario, seed 7, undecided: 6 peers, 60 ticks, 2 operations, 1 of them "
         "without success, does not check consistency"
@@ -58,7 +58,7 @@ def test_it_says_in_a_line_what_is_worth_knowing(run: rs.Run) -> None:
     assert repr(pickle.loads(pickle.dumps(run))) == repr(run)
 
 
-def test_its_tables_agree_with_each_other(run: rs.Run) -> None:
+def test_tables_of_a_run_agree_with_each_other(run: rs.Run) -> None:
     assert [*run.operations.outcome] == ["success", "failure"]
     assert run.messages.transaction.dtype == "Int64", "whole numbers, though some have none"
     assert len(run.messages) == run.series.sent.sum()
@@ -71,7 +71,7 @@ def test_its_tables_agree_with_each_other(run: rs.Run) -> None:
     assert rs.run("read").grade.points.sum() == 40
 
 
-def test_without_pandas_a_table_is_columns_that_every_library_takes(
+def test_without_pandas_a_table_is_a_dict_of_columns(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setitem(sys.modules, "pandas", None)
@@ -82,7 +82,7 @@ def test_without_pandas_a_table_is_columns_that_every_library_takes(
     assert table(["peer"], []) == {"peer": []}
 
 
-def test_a_moment_can_be_looked_at(run: rs.Run) -> None:
+def test_run_at_gives_peers_keys_and_ring_picture_of_a_tick(run: rs.Run) -> None:
     moment = run.at(30)
     assert repr(moment) == "scenario after 30 ticks: 6 peers (5 member, 1 failed), 1 keys"
     assert [*moment.peers.query("state == 'failed'").peer] == [3]
@@ -98,7 +98,7 @@ def test_a_moment_can_be_looked_at(run: rs.Run) -> None:
 def pictures_in(html: str) -> list[str]:
     """Return the words of each picture; that fails unless it is valid XML."""
     found = re.findall('base64,([^"]*)', html)
-    return [" ".join(ElementTree.fromstring(b64decode(one)).itertext()) for one in found]
+    return [" ".join(ElementTree.fromstring(b64decode(data)).itertext()) for data in found]
 
 
 def test_an_explanation_is_drawn_as_a_headline_two_pictures_and_folded_steps() -> None:
@@ -115,18 +115,18 @@ def test_an_explanation_is_drawn_as_a_headline_two_pictures_and_folded_steps() -
     assert not re.search("<b>|<i>|<script|<iframe", html)
 
 
-def test_an_explanation_without_a_cause_has_one_picture(run: rs.Run) -> None:
+def test_an_explanation_without_a_cause_has_a_single_picture(run: rs.Run) -> None:
     assert len(pictures_in(run.why(1)._repr_html_())) == 1
 
 
-def test_the_pictures_are_no_part_of_the_value_of_an_explanation(run: rs.Run) -> None:
+def test_pictures_of_an_explanation_are_not_compared_encoded_or_pickled(run: rs.Run) -> None:
     why = run.why(2)
     copy = pickle.loads(pickle.dumps(why))
     assert (copy, msgspec.json.encode(copy)) == (why, msgspec.json.encode(why))
     assert pictures_in(copy._repr_html_()) == []
 
 
-def test_it_says_why(run: rs.Run) -> None:
+def test_why_explains_operations_removals_and_messages(run: rs.Run) -> None:
     assert str(run.why(2)).startswith("Why did operation 2 (read milk")
     assert "Why did operation 2 (read milk" in run.why(2)._repr_html_()
     first = run.members.query("change == 'removed'").observer.iloc[0]
@@ -138,7 +138,7 @@ def test_it_says_why(run: rs.Run) -> None:
         run.why(removed=3)
 
 
-def test_a_branch_is_the_same_run_until_something_else_is_done(run: rs.Run) -> None:
+def test_a_branch_equals_its_parent_run_until_the_added_action(run: rs.Run) -> None:
     found = run.compare(run.branch(40, "FAIL 5"))
     assert (found.differ_at, found.actions_b) == (41, ["AT 40 FAIL 5"])
     assert "+ AT 40 FAIL 5" in repr(found)
@@ -146,7 +146,7 @@ def test_a_branch_is_the_same_run_until_something_else_is_done(run: rs.Run) -> N
     assert "not alike in: FANOUT" in repr(run.compare(rs.run(run.scenario, fanout=1)))
 
 
-def test_it_can_be_kept_as_files(run: rs.Run, tmp_path: Path) -> None:
+def test_a_run_can_be_saved_as_html_conf_jsonl_and_logs(run: rs.Run, tmp_path: Path) -> None:
     for name in ("run.html", "run.conf", "run.jsonl", "logs"):
         run.save(tmp_path / name)
     assert rs.run(tmp_path / "run.conf").id == run.id
@@ -156,18 +156,18 @@ def test_it_can_be_kept_as_files(run: rs.Run, tmp_path: Path) -> None:
         run.save(tmp_path / "run.pdf")
 
 
-def test_a_notebook_shows_the_dashboard_or_says_why_not(run: rs.Run) -> None:
+def test_a_run_is_shown_as_a_dashboard_unless_too_large(run: rs.Run) -> None:
     assert run._repr_html_().startswith("<iframe srcdoc=")
     assert "does not fit in one HTML file" in rs.run("MAX_NNB: 100\nTICKS: 2")._repr_html_()
     assert run.plot("traffic").data[0].name == "sent"
 
 
 @pytest.mark.slow
-def test_a_comparison_has_the_numbers_that_rest_gives() -> None:
-    one = rs.run("read", seed=7)
+def test_a_comparison_has_the_numbers_of_both_runs() -> None:
+    run = rs.run("read", seed=7)
     found = {
         number.name: (number.a, number.b)
-        for number in one.compare(one.branch(170, "FAIL 5")).numbers
+        for number in run.compare(run.branch(170, "FAIL 5")).numbers
     }
     assert found["timeout"] == (1, 1)
     assert found["removed"][0] != found["removed"][1]
@@ -181,7 +181,7 @@ def test_a_table_without_pandas_has_the_length_and_columns_of_a_frame() -> None:
 
 
 @pytest.mark.slow
-def test_a_search_begins_with_any_scenario() -> None:
+def test_hunt_accepts_scenario_text() -> None:
     [found] = rs.hunt("MAX_NNB: 4\nTICKS: 200\nSTORE: CASE-1\n", faults=["none"], schedules=50)
     assert found.broken.property == "consistency"
     assert "STORE: CASE-1" in found.conf
@@ -200,13 +200,13 @@ def test_the_table_of_keys_has_every_key() -> None:
     assert [*run.at(50).keys.key] == keys
 
 
-def test_numbers_from_its_tables_are_numbers() -> None:
+def test_numbers_from_run_tables_can_be_passed_to_why_and_at() -> None:
     run = rs.run("MAX_NNB: 4\nTICKS: 50\nAT 40 CREATE tea hot\n")
     assert run.why(run.operations.transaction[0]) == run.why(1)
     assert run.at(run.operations.started[0]).snapshot == run.at(40).snapshot
 
 
-def test_the_play_for_the_history_gives_grade_and_attributes_too(
+def test_history_grade_and_attributes_come_from_a_single_simulation(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     run, played, new_cluster = rs.run("create"), [], RunInputs.cluster

@@ -53,7 +53,7 @@ def test_every_value_is_tried_with_every_seed() -> None:
         rs.sweep(SMALL, crashes, t_fail=[5, 99])
 
 
-def test_what_comes_along_measures_a_run() -> None:
+def test_built_in_measures_agree_with_the_tables_of_the_run() -> None:
     measures = rs.measures
     all_of_them = [
         measures.detection, measures.false_alarms, measures.messages, measures.balance,
@@ -85,7 +85,7 @@ def test_bytes_are_counted_as_in_the_gossip_paper() -> None:
     assert found.membership_bytes.diff()[1] == 10 * 6 * 5 * 8 + 5 * 6 * 8
 
 
-def test_an_interrupted_sweep_goes_on_where_it_stopped(tmp_path: Path) -> None:
+def test_an_interrupted_sweep_resumes_with_the_unfinished_runs(tmp_path: Path) -> None:
     kept = tmp_path / "kept.jsonl"
     crashes.measured = 0
     whole = rs.sweep(SMALL, crashes, seeds=range(4), resume=kept)
@@ -107,7 +107,7 @@ class Counting(ThreadPoolExecutor):
         return super().submit(fn, *args, **kwargs)
 
 
-def test_any_executor_shares_the_work() -> None:
+def test_a_sweep_submits_its_runs_in_batches_to_a_given_executor() -> None:
     """Without one processes do it, see the example of the README."""
     with Counting(1) as threads:
         found = rs.sweep(SMALL, crashes, seeds=range(45), executor=threads)
@@ -138,7 +138,7 @@ def test_the_given_seeds_and_values_are_tried_once(given: dict[str, Any], seeds:
     assert [*rs.sweep(SMALL, crashes, **given).seed] == seeds
 
 
-def test_nothing_is_dropped_silently() -> None:
+def test_conflicting_seed_arguments_and_duplicate_columns_are_refused() -> None:
     class other(crashes):  # noqa: N801
         def result(self) -> dict[str, int]:
             return {"crashes": 9}
@@ -173,7 +173,7 @@ ONES = [1] * 8
 
 
 @pytest.mark.parametrize("place", range(8))
-def test_a_resumed_sweep_has_the_numbers_of_the_measure_as_it_is_now(
+def test_a_resumed_sweep_measures_again_only_if_the_measure_changed(
     tmp_path: Path, place: int, capsys: pytest.CaptureFixture[str]
 ) -> None:
     def resumed(text: str) -> tuple[int, bool]:
@@ -197,11 +197,11 @@ def test_another_process_resumes_an_unchanged_measure(tmp_path: Path) -> None:
         )
         for seed in "12"
     ]
-    assert [one.splitlines() for one in printed] == [[b"measured 6"], []]
+    assert [output.splitlines() for output in printed] == [[b"measured 6"], []]
 
 
 @pytest.mark.slow
-def test_processes_do_not_keep_a_module_that_was_edited(
+def test_worker_processes_use_the_edited_version_of_a_module(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.syspath_prepend(tmp_path)
@@ -226,7 +226,7 @@ def test_a_worker_with_another_release_refuses(work: Any, monkeypatch: pytest.Mo
         list(work(executor=other))
 
 
-def test_a_value_in_another_module_belongs_to_the_measure(tmp_path: Path) -> None:
+def test_a_resumed_sweep_notices_a_changed_value_in_another_module(tmp_path: Path) -> None:
     cell: dict[str, Any] = {"__name__": "notebook_cell", "own": ModuleType("own")}
     exec(PRODUCT.format(*ONES[:7], "own.WEIGHT"), cell)
     for weight in (1, 100):
@@ -238,7 +238,7 @@ def test_a_value_in_another_module_belongs_to_the_measure(tmp_path: Path) -> Non
 
 
 @pytest.mark.slow
-def test_a_script_that_has_imported_ipykernel_is_no_notebook(
+def test_a_sweep_works_in_a_script_with_ipykernel_imported(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setitem(sys.modules, "ipykernel", SimpleNamespace())
@@ -281,7 +281,7 @@ def test_each_run_has_its_own_copy_of_a_value_in_a_measure(kind, caplog) -> None
     assert caplog.text == ""
 
 
-def test_what_the_runs_still_share_is_named_once(caplog) -> None:
+def test_a_measure_value_shared_by_all_runs_gets_a_single_warning(caplog) -> None:
     class Shared(Listing):
         log = []  # noqa: RUF012
         ticks = property(lambda self: type(self).log)
@@ -290,7 +290,7 @@ def test_what_the_runs_still_share_is_named_once(caplog) -> None:
     assert caplog.text.count("Shared.log changes, and all runs share it") == 1
 
 
-def test_a_measure_that_would_never_run_is_refused() -> None:
+def test_a_measure_with_async_or_generator_on_event_is_refused() -> None:
     def with_yield(self, event):
         yield
 
@@ -301,13 +301,13 @@ def test_a_measure_that_would_never_run_is_refused() -> None:
             rs.sweep(SMALL, type("Lazy", (rs.Measure,), {"on_event": method}), seeds=[1])
 
 
-def test_nodes_of_one_name_are_told_apart() -> None:
+def test_nodes_with_the_same_name_are_numbered_in_a_sweep() -> None:
     nodes = [type(name, (rs.Node,), {"n": n}) for n, name in enumerate(["A", "B", "A"])]
     found = rs.sweep("MAX_NNB: 2\nTICKS: 5", crashes, seeds=[1], node=nodes)
     assert [*found.node] == ["A 1", "B", "A 2"]
 
 
-def test_and_each_plays_its_own_code_if_only_a_function_in_its_closure_differs() -> None:
+def test_nodes_differing_only_in_a_closure_each_run_their_own_code() -> None:
     def sending(count: Callable[[], int]) -> type[rs.Node]:
         class Sender(rs.Node):
             def start(self) -> None:
@@ -337,7 +337,9 @@ def test_measures_and_seeds_may_be_written_as_in_the_shell() -> None:
         (crashes, {"seeds": 20}, "seeds must be some numbers"),
     ],
 )
-def test_what_the_shell_refuses_is_refused(measure: Any, given: dict[str, Any], said: str) -> None:
+def test_invalid_measures_and_seeds_are_refused(
+    measure: Any, given: dict[str, Any], said: str
+) -> None:
     with pytest.raises((rs.ScenarioError, TypeError), match=said):
         rs.sweep(SMALL, measure, **given)
 

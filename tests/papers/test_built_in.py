@@ -74,7 +74,7 @@ def _spared(size: int, loss: float, fanout: int, distinct: bool) -> float:
         (5, 0.1, 3, {5: 0.42, 6: 0.15, 8: 0.015, 10: 1.4e-3, 15: 2.8e-6}),
     ],
 )
-def test_the_chain_gives_the_lock_step_table_of_the_paper_s_equations(
+def test_the_markov_chain_reproduces_the_miss_probabilities_of_the_gossip_paper(
     dead: int, loss: float, fanout: int, by_rounds: dict[int, float]
 ) -> None:
     for rounds, bound in by_rounds.items():
@@ -97,7 +97,7 @@ def test_the_chain_gives_the_lock_step_table_of_the_paper_s_equations(
     ],
 )
 @pytest.mark.slow
-def test_heartbeats_spread_through_the_engine_as_the_chain_says(
+def test_heartbeats_spread_through_the_engine_as_the_markov_chain_predicts(
     dead: int, loss: float, fanout: int, rounds: int
 ) -> None:
     expected = miss_probability(dead, loss, fanout, rounds, distinct=True)
@@ -137,7 +137,7 @@ def missed_shares(dead: int, loss: float, fanout: int, rounds: int) -> np.ndarra
     return np.array(shares)
 
 
-def test_the_default_rules_keep_the_promise() -> None:
+def test_default_settings_make_a_false_removal_rarer_than_1_in_10000_runs() -> None:
     """Five of ten crash under 10 % loss: a false removal in fewer than one run of 10,000.
 
     At worst, nobody suspects the dead yet.  A survivor is removed falsely only if none of the

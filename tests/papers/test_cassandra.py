@@ -48,32 +48,32 @@ def scenario(*lines: str, mistake: str = "", **settings: object) -> rs.Scenario:
 def answers(played: rs.Scenario) -> list[str | None]:
     """Return the value of each successful operation, and the outcome of the others."""
     operations = rs.run(played).history.operations
-    return [one.value if one.outcome == "success" else one.outcome for one in operations]
+    return [op.value if op.outcome == "success" else op.outcome for op in operations]
 
 
 def violated(played: rs.Scenario) -> set[str]:
-    return {one.name for one in rs.judge_run(played) if one.standing == "violated"}
+    return {verdict.name for verdict in rs.judge_run(played) if verdict.standing == "violated"}
 
 
 # --- levels ---
 
 
 @pytest.mark.parametrize(("down", "answered"), [(0, 3), (1, 2), (2, 1), (3, 0)])
-def test_one_quorum_and_all_need_one_two_and_three_replicas(down: int, answered: int) -> None:
+def test_each_consistency_level_needs_its_number_of_live_replicas(down: int, answered: int) -> None:
     writes = (f"20 WRITE tea green {level} VIA 1" for level in ("ONE", "QUORUM", "ALL"))
     played = scenario(*[f"5 FAIL {peer}" for peer in REPLICAS[:down]], *writes)
     assert answers(played) == [None] * answered + ["timeout"] * (3 - answered)
 
 
 @pytest.mark.slow
-def test_a_peer_that_is_down_keeps_its_keys() -> None:
+def test_a_crashed_peer_stays_a_replica_of_its_keys() -> None:
     lines = "20 FAIL 2", "140 WRITE tea green ALL VIA 1"
     assert answers(scenario(*lines)) == ["timeout"]
     assert answers(scenario(*lines, mistake="the ring follows the members")) == [None]
     cluster = rs.Cluster(scenario(*lines))
     while not cluster.finished:
         cluster.step()
-    assert [one.replicas for one in cluster.snapshot().keys] == [REPLICAS]
+    assert [key.replicas for key in cluster.snapshot().keys] == [REPLICAS]
     assert cluster.replicas("tea") == [4, 5]
 
 
@@ -100,19 +100,21 @@ TOLERANCE = 0.12
 @pytest.mark.slow
 @pytest.mark.parametrize(("w", "write"), [(1, "ONE"), (2, "QUORUM"), (3, "ALL")])
 @pytest.mark.parametrize(("r", "read"), [(1, "ONE"), (2, "QUORUM"), (3, "ALL")])
-def test_reads_are_stale_as_the_formula_says(w: int, write: str, r: int, read: str) -> None:
+def test_the_share_of_stale_reads_matches_the_quorum_formula(
+    w: int, write: str, r: int, read: str
+) -> None:
     formula = comb(3 - w, r) / comb(3, r)
     assert stale_share(write, read) == pytest.approx(formula, abs=TOLERANCE if formula else 0)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("mistake", ["a quorum of half", "the first answer wins"])
-def test_a_wrong_read_misses_the_formula(mistake: str) -> None:
+def test_a_planted_read_bug_exceeds_the_staleness_of_the_quorum_formula(mistake: str) -> None:
     assert stale_share("ONE", "QUORUM", mistake) > 1 / 3 + TOLERANCE
 
 
 @pytest.mark.slow
-def test_the_later_timestamp_wins_even_if_it_arrives_first() -> None:
+def test_the_later_timestamp_wins_regardless_of_arrival_order() -> None:
     lines = "10 DELAY 4 FROM 1 TO ALL UNTIL 11", "10 WRITE tea old VIA 1", "11 WRITE tea new VIA 3"
     assert answers(scenario(*lines, "40 READ tea"))[-1] == '"new"'
     assert answers(scenario(*lines, "40 READ tea", mistake="the last arrival wins"))[-1] == '"old"'
@@ -158,15 +160,15 @@ def test_read_repair_heals_a_replica_on_a_read_at_any_level() -> None:
 def test_a_read_at_one_is_stale_once_and_does_not_wait_for_its_repair() -> None:
     played = scenario(*MISSED, "60 READ tea ONE VIA 3", "80 READ tea ONE VIA 3", HINTS=0)
     assert answers(played)[2:] == ['"old"', '"new"']
-    assert [one.ended for one in rs.run(played).history.operations[2:]] == [62, 82]
+    assert [op.ended for op in rs.run(played).history.operations[2:]] == [62, 82]
 
 
 @pytest.mark.slow
-def test_a_hint_is_drawn_until_it_is_delivered() -> None:
+def test_a_hint_is_drawn_until_delivered() -> None:
     cluster, ticks = rs.Cluster(scenario(*MISSED)), []
     while not cluster.finished:
         cluster.step()
-        if any("1 hint" in (one.label or ()) for one in cluster.snapshot().looks):
+        if any("1 hint" in (look.label or ()) for look in cluster.snapshot().looks):
             ticks.append(cluster.tick - 1)
     assert ticks == [*range(22, 62)]
 
@@ -175,7 +177,7 @@ def test_a_hint_is_drawn_until_it_is_delivered() -> None:
 
 
 @pytest.mark.parametrize(("level", "is_wrong"), [("ONE", False), ("", True)])
-def test_a_stale_read_is_wrong_only_if_the_client_has_not_asked_for_it(
+def test_a_stale_read_violates_consistency_unless_the_client_chose_a_weak_level(
     level: str, is_wrong: bool
 ) -> None:
     played = scenario(*MISSED, f"56 READ tea {level} VIA 3", LEVEL="ONE")
@@ -218,8 +220,8 @@ def test_the_search_shows_a_stale_read_at_one() -> None:
 def test_the_search_shows_quorum_reads_that_go_back_without_read_repair() -> None:
     assert not violated(rs.load("no-read-repair"))
     found, operations, why = finding("no-read-repair", seed=5)
-    first, second = (one for one in operations if one.kind == "read")
-    [write] = (one for one in operations if one.kind == "write")
+    first, second = (op for op in operations if op.kind == "read")
+    [write] = (op for op in operations if op.kind == "write")
     assert write.outcome != "success" or write.ended >= second.started
     assert f"had returned {first.value} for “{first.request}”" in found.broken.text
     assert f"answered operation {first.transaction} ({first.request}) with {first.value}" in why
@@ -237,7 +239,7 @@ def test_the_search_shows_a_confirmed_write_that_is_lost_to_a_wrong_clock() -> N
 
 
 @pytest.mark.slow
-def test_the_bound_on_clocks_is_as_weak_as_it_can_be() -> None:
+def test_allowing_two_ticks_of_clock_skew_breaks_consistency() -> None:
     found, _, _ = finding(scenario(mistake="clocks may be two ticks wrong"))
     assert "SKEW" in found.conf
 
@@ -255,10 +257,10 @@ SHOWN_BY = {
 def test_the_search_finds_a_planted_mistake(mistake: str) -> None:
     plan = RandomSchedules(scenario(mistake=mistake))
     tries = search(plan, findings=0, first=SHOWN_BY[mistake])
-    assert "code" not in {name for _, name in next(one.broken for one in tries if one.broken)}
+    assert "code" not in {name for _, name in next(trial.broken for trial in tries if trial.broken)}
 
 
 @pytest.mark.slow
-def test_the_search_finds_nothing_within_its_assumptions() -> None:
+def test_the_search_finds_nothing_within_the_assumptions_of_cassandra() -> None:
     """It goes as far as it has to for every mistake; `ringscope hunt cassandra` goes on."""
     assert not [*rs.hunt("cassandra", schedules=max(SHOWN_BY.values()) + 1)]

@@ -58,17 +58,20 @@ def test_a_lookup_takes_half_of_log2_n_hops(peers):
 
 
 @pytest.mark.slow
-def test_with_a_third_of_the_fingers_it_takes_more():
+def test_a_lookup_takes_more_hops_with_a_third_of_the_fingers():
     assert path_length(128, FEW_FINGERS, more=40) > log2(128) / 2 + 0.5
 
 
 @pytest.mark.slow
-def test_without_fingers_it_passes_half_of_the_peers():
+def test_a_lookup_without_fingers_passes_half_of_the_peers():
     assert path_length(32, NO_FINGERS, wait=1, more=40) == pytest.approx(32 / 2, abs=2)
 
 
 def tables(cluster):
-    return [(one.node.successors, one.node.predecessor, one.node.fingers) for one in cluster.nodes]
+    return [
+        (runner.node.successors, runner.node.predecessor, runner.node.fingers)
+        for runner in cluster.nodes
+    ]
 
 
 @pytest.mark.slow
@@ -95,8 +98,8 @@ def moves(ring, *changes, peers=10, keys=100):
 def test_a_join_moves_about_k_over_n_keys_all_to_the_newcomer():
     """One newcomer's share varies as much as its mean, so 30 rings leave 1.6 keys of error."""
     found = [moves(ring) for ring in range(1, 31)]
-    assert {holders for one in found for holders in one} == {(11,)}
-    assert mean(one.total() for one in found) == pytest.approx(100 / 11, abs=4)
+    assert {holders for counts in found for holders in counts} == {(11,)}
+    assert mean(counts.total() for counts in found) == pytest.approx(100 / 11, abs=4)
 
 
 def test_the_newcomer_gets_all_keys_that_move():
@@ -129,6 +132,6 @@ def test_virtual_nodes_even_out_the_keys(count, printed):
 
 
 @pytest.mark.slow
-def test_virtual_nodes_side_by_side_do_not():
+def test_adjacent_virtual_nodes_do_not_even_out_the_keys():
     first = rs.ring.peer_positions
     assert percentiles(lambda peer: [first(peer)[0] + 2**20 * n for n in range(20)])[1] > 4

@@ -57,8 +57,8 @@ def lags(mode: str, peers: int, loss: float = 0, node: type = Gossip, ticks: int
     while cluster.tick < 40 + ticks:
         cluster.step()
         if cluster.tick > 40:
-            known = [one.node.heartbeats for one in cluster.nodes]
-            beats = np.array([[one[peer + 1] for one in known] for peer in range(peers)])
+            known = [runner.node.heartbeats for runner in cluster.nodes]
+            beats = np.array([[table[peer + 1] for table in known] for peer in range(peers)])
             found.append(beats.diagonal()[:, None] - beats)
     return np.array(found)
 
@@ -70,17 +70,17 @@ def rounds(*arguments, **more) -> float:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("peers", [32, 128])
-def test_push_takes_log2_n_plus_ln_n_rounds_and_about_one_more(peers: int) -> None:
+def test_push_takes_about_log2_n_plus_ln_n_plus_1_rounds(peers: int) -> None:
     assert rounds("push", peers) == pytest.approx(log2(peers) + log(peers) + 1, abs=0.6)
 
 
 @pytest.mark.slow
-def test_that_needs_peers_that_pass_on_what_they_hear() -> None:
+def test_push_is_much_slower_if_peers_do_not_forward_heartbeats() -> None:
     assert rounds("push", 8, node=Secretive) > 2 * (log2(8) + log(8) + 1)
 
 
 @pytest.mark.slow
-def test_pull_is_faster_than_push_and_both_are_faster_still() -> None:
+def test_pull_is_faster_than_push_and_push_pull_is_fastest() -> None:
     assert rounds("both", 32) + 2 < rounds("pull", 32) < rounds("push", 32) - 1
 
 
@@ -103,12 +103,12 @@ def against(formula: str, found: np.ndarray) -> float:
 
 @pytest.mark.parametrize("mode", NEXT_SHARE)
 def test_the_uninformed_share_follows_the_formula_of_its_mode_and_no_other(mode: str) -> None:
-    fitting = [one for one in NEXT_SHARE if abs(against(one, lags(mode, 32)) - 1) < 0.1]
+    fitting = [formula for formula in NEXT_SHARE if abs(against(formula, lags(mode, 32)) - 1) < 0.1]
     assert fitting == [mode]
 
 
 @pytest.mark.slow
-def test_a_pull_that_is_answered_at_once_is_no_round_of_that_model() -> None:
+def test_answering_a_pull_immediately_spreads_slower_than_the_formula() -> None:
     assert against("pull", lags("pull", 32, node=Hasty)) > 1.3
 
 
@@ -154,24 +154,26 @@ def measure(scenario: rs.Scenario, kind: type[rs.Measure]) -> dict:
 def haunted(seeds: int, **values) -> int:
     """Return the number of runs in which the crashed peer returns to a list."""
     runs = (rs.load(CRASH, node="gossip", seed=seed, ticks=65, **values) for seed in range(seeds))
-    return sum(measure(one, Returns)["returns"] > 0 for one in runs)
+    return sum(measure(scenario, Returns)["returns"] > 0 for scenario in runs)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seeds", [2, 20])
-def test_an_entry_returns_if_forgotten_at_t_fail_and_hardly_ever_at_twice_that(seeds: int) -> None:
+def test_a_crashed_peer_reappears_if_forgotten_at_t_fail_but_rarely_at_twice_t_fail(
+    seeds: int,
+) -> None:
     assert haunted(seeds, ghost=True, t_fail=10) == seeds
     assert haunted(seeds, forget=True, t_fail=10, t_cleanup=20) <= seeds // 20
 
 
 @pytest.mark.slow
-def test_that_control_really_forgets_and_the_default_does_not() -> None:
+def test_early_cleanup_lets_a_crashed_peer_reappear_only_with_forget() -> None:
     assert haunted(2, forget=True, t_fail=10, t_cleanup=11) == 2
     assert haunted(2, t_fail=10, t_cleanup=11) == 0
 
 
 @pytest.mark.slow
-def test_verdict_explanation_and_story_tell_of_the_ghost() -> None:
+def test_verdict_explanation_and_story_report_a_reappearing_crashed_peer() -> None:
     run = rs.run(CRASH, node="gossip", ghost=True, fanout=3, seed=1)
     changes = run.members.query("member == 4 and tick > 30")
     first, *later = changes.query("change == 'joined'").itertuples()
@@ -188,7 +190,7 @@ def test_verdict_explanation_and_story_tell_of_the_ghost() -> None:
     assert "Peer 4 is down, but still listed." in story.steps[-1].text
 
 
-def test_the_story_of_a_peer_that_is_removed_and_restarts_has_no_ghost() -> None:
+def test_the_story_does_not_report_a_restarted_peer_as_down() -> None:
     scenario = rs.load(CRASH, "AT 70 RESTART 4", node="gossip", fanout=3)
     *_, story = build_story(RunInputs.of(scenario).rerun(90))
     assert not any("is down" in step.text for step in story.steps)
@@ -215,7 +217,7 @@ def mistakes(timeline: str = "", node: type = Gossip, **values) -> int:
 
 
 @pytest.mark.slow
-def test_phi_1_2_and_3_err_in_at_most_a_tenth_a_hundredth_and_a_thousandth_of_the_gaps() -> None:
+def test_phi_1_2_and_3_bound_false_suspicions_by_the_matching_power_of_ten() -> None:
     """They err less, since long gaps are rarer here than exponential ones would be."""
     rises = np.diff(lags("push", 10, ticks=300), axis=0) < 1
     gaps = rises.sum() - 10 * len(rises)  # without a peer's own heartbeat

@@ -48,23 +48,23 @@ def outcome(function, *arguments):
         return errno.errorcode.get(getattr(error, "errno", None), type(error).__name__)
 
 
-def polled(one):
+def polled(sock):
     """Wait until something has come, and return all events."""
-    select.select([one], [], [])
-    (poll := select.poll()).register(one)
+    select.select([sock], [], [])
+    (poll := select.poll()).register(sock)
     return poll.poll()[0][1]
 
 
 def closed_port():
     """Return a socket that keeps its port from other processes, and takes no datagram there."""
-    (one := udp()).connect(one.getsockname())
-    return one
+    (sock := udp()).connect(sock.getsockname())
+    return sock
 
 
 def udp():
-    one = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-    one.bind((HERE, 0))
-    return one
+    sock = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    sock.bind((HERE, 0))
+    return sock
 
 
 def listening():
@@ -265,9 +265,9 @@ def a_web_server():
 @case
 def a_shared_port_stays_with_the_socket_that_is_left():
     a, b = (socket.socket(type=socket.SOCK_DGRAM) for _ in "ab")
-    for one in (a, b):
-        one.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, 1)
-        one.bind((HERE, a.getsockname()[1]))
+    for sock in (a, b):
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, 1)
+        sock.bind((HERE, a.getsockname()[1]))
     b.close()
     udp().sendto(b"x", a.getsockname())
     return a.recv(a.getsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF))
@@ -300,24 +300,24 @@ def a_closed_port_refuses_only_a_connected_socket_and_only_once():
 @case
 def the_timeout_of_the_system():
     a, server = udp(), listening()
-    for one in (a, server):
-        one.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, struct.pack("ll", 0, 1000))
+    for sock in (a, server):
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, struct.pack("ll", 0, 1000))
     return outcome(a.recv, 1), sys.platform == "linux" and outcome(server.accept)
 
 
 @on_linux
 def options_are_checked_and_read_back():
-    one, level, tcp = udp(), socket.SOL_SOCKET, socket.IPPROTO_TCP
+    sock, level, tcp = udp(), socket.SOL_SOCKET, socket.IPPROTO_TCP
     given = {"SO_REUSEADDR": 7, "SO_KEEPALIVE": True, "SO_RCVBUF": 4096, "SO_BROADCAST": bytes(4)}
     given |= {"SO_LINGER": struct.pack("ii", 1, 5), "SO_RCVTIMEO": 5, "SO_TYPE": 1}
     given |= {"SO_REUSEPORT": "1", "SO_RCVLOWAT": 1}
     for name, value in given.items():
-        done = outcome(one.setsockopt, level, number := getattr(socket, name), value)
-        print(name, done, one.getsockopt(level, number), one.getsockopt(level, number, 8))
+        done = outcome(sock.setsockopt, level, number := getattr(socket, name), value)
+        print(name, done, sock.getsockopt(level, number), sock.getsockopt(level, number, 8))
     return (
-        outcome(one.setsockopt, tcp, socket.TCP_NODELAY, 1),
+        outcome(sock.setsockopt, tcp, socket.TCP_NODELAY, 1),
         outcome(socket.socket().setsockopt, tcp, socket.TCP_KEEPIDLE, 0),
-        [each.getsockopt(level, socket.SO_ACCEPTCONN) for each in (one, listening())],
+        [each.getsockopt(level, socket.SO_ACCEPTCONN) for each in (sock, listening())],
     )
 
 
@@ -388,10 +388,10 @@ def a_socket_connects_only_once():
     with listening() as server, socket.socket() as deaf:
         deaf.bind((HERE, 0))
         for target in (server, deaf):
-            (one := socket.socket()).setblocking(False)
-            one.connect_ex(target.getsockname())
-            select.select([], [one], [])
-            print(outcome(one.connect, target.getsockname()))
+            (sock := socket.socket()).setblocking(False)
+            sock.connect_ex(target.getsockname())
+            select.select([], [sock], [])
+            print(outcome(sock.connect, target.getsockname()))
         a, b = connected()
         a.send(b"x"), polled(b), b.close(), outcome(a.recv, 1)
         return outcome(a.connect, server.getsockname()), outcome(a.listen)
@@ -408,9 +408,9 @@ def a_full_backlog_lets_a_client_wait():
 @on_linux
 def only_one_of_the_sockets_that_share_a_port_listens():
     a, b = socket.socket(), socket.socket()
-    for one in (a, b):
-        one.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        one.bind((HERE, a.getsockname()[1]))
+    for sock in (a, b):
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        sock.bind((HERE, a.getsockname()[1]))
     a.listen()
     return outcome(b.listen), socket.socket().connect_ex(a.getsockname())
 
@@ -439,9 +439,9 @@ def a_subclass_sees_only_the_programs_calls():
     class Counting(socket.socket):
         sendto = recvfrom = None
 
-    one = Counting(type=socket.SOCK_DGRAM)
-    one.bind((HERE, 0)), one.connect(one.getsockname())
-    return one.send(b"x"), one.recv(1)
+    sock = Counting(type=socket.SOCK_DGRAM)
+    sock.bind((HERE, 0)), sock.connect(sock.getsockname())
+    return sock.send(b"x"), sock.recv(1)
 
 
 @on_linux
@@ -463,9 +463,9 @@ def numeric_addresses():
 
 @case
 def selecting_is_checked():
-    fd = (one := udp()).fileno()
-    early = outcome(select.select, [], [], [], -1), outcome(select.poll().modify, one, 1)
-    one.close()
+    fd = (sock := udp()).fileno()
+    early = outcome(select.select, [], [], [], -1), outcome(select.poll().modify, sock, 1)
+    sock.close()
     return early, outcome(select.select, [fd], [], [], 0), outcome(select.select, [], [], ["x"], 0)
 
 
@@ -473,7 +473,7 @@ def selecting_is_checked():
 def dates_are_of_the_real_classes():
     now, cls = datetime.datetime.now(), datetime.datetime
     return (
-        {type(one) for one in (now, cls.min, cls.max, pickle.loads(pickle.dumps(now)))},
+        {type(date) for date in (now, cls.min, cls.max, pickle.loads(pickle.dumps(now)))},
         abs(now.timestamp() - time.time()) < 600,
         abs(datetime.date.today() - now.date()).days < 2,
     )

@@ -43,12 +43,14 @@ def play():
     def play(file, timeline="", **settings):
         cluster = rs.Cluster(rs.load(file, timeline, **settings))
         cluster.hosting.reports_prints = True
-        events = [one for _ in range(cluster.ticks) for one in cluster.step()]
+        events = [event for _ in range(cluster.ticks) for event in cluster.step()]
         return SimpleNamespace(
             events=events,
-            printed=[one.text for one in events if type(one) is NodePrinted],
-            observed={(one.observed, one.place): one for one in events if type(one) is NodeSaid},
-            errors=[one for one in events if type(one) is NodeFailed],
+            printed=[event.text for event in events if type(event) is NodePrinted],
+            observed={
+                (event.observed, event.place): event for event in events if type(event) is NodeSaid
+            },
+            errors=[event for event in events if type(event) is NodeFailed],
         )
 
     return play

@@ -59,7 +59,7 @@ def detector(tmp_path):
 
 def judged(file, timeline="", **settings):
     scenario = rs.load(file, timeline, **settings)
-    return {one.name: one for one in rs.judge_run(scenario, scenario.seed)}
+    return {verdict.name: verdict for verdict in rs.judge_run(scenario, scenario.seed)}
 
 
 # --- no pass without a judgement ------------------------------------------------------------------
@@ -70,7 +70,7 @@ def judged(file, timeline="", **settings):
     [(BEATING, 'member_list = "members"'), (BEATING.replace("members", "x"), "in member_list")],
     ids=["keeps the dead", "no list is found"],
 )
-def test_a_detector_that_was_never_judged_passes_nowhere(detector, tmp_path, program, advice):
+def test_an_unchecked_detector_passes_neither_run_nor_hunt(detector, tmp_path, program, advice):
     file = detector(program, "999 999")
     verdict = rs.run(file).verdict
     assert verdict.outcome == "undecided"
@@ -86,7 +86,7 @@ def test_a_detector_that_was_never_judged_passes_nowhere(detector, tmp_path, pro
 
 
 @pytest.mark.parametrize("value", [False, None])
-def test_a_program_may_say_that_it_is_no_detector(detector, value):
+def test_a_program_can_opt_out_of_detector_checks_with_keeps_members(detector, value):
     file = detector(BEATING, "999 999", f"keeps_members = {value}")
     assert (rs.run(file).verdict.outcome, [*rs.hunt(file, schedules=1)]) == ("passed", [])
 
@@ -108,13 +108,13 @@ def test_a_missed_bound_fails_the_run_although_the_lists_recover(detector, bound
     assert missed in found["detection"].text
 
 
-def test_a_bound_has_a_guessed_list_judged(detector):
+def test_detects_within_enables_checks_of_a_guessed_member_list(detector):
     file = detector(BEATING, "999 999", "detects_within = 5, 10")
     assert judged(file)["detection"].standing == "violated"
     assert "lists it, although it is down" in repr(rs.run(file).why(violated="detection"))
 
 
-def test_a_bound_is_not_kept_by_a_run_that_ends_before_it_or_a_peer_that_is_back(detector):
+def test_detection_has_no_verdict_if_the_run_ends_early_or_the_peer_restarts(detector):
     file = detector(BEATING, "2 6", "detects_within = 3, 7")
     tick = rs.load(file).timeline[0].tick
     assert judged(file, ticks=tick + 40)["detection"].status == "not yet decided"
@@ -123,7 +123,7 @@ def test_a_bound_is_not_kept_by_a_run_that_ends_before_it_or_a_peer_that_is_back
 
 
 @pytest.mark.parametrize("given", ["10, 5", "0", '"5 s"', "1, 2, 3", "True", "float('nan')"])
-def test_a_bound_that_makes_no_sense_is_refused(detector, given):
+def test_an_invalid_detects_within_is_refused(detector, given):
     with pytest.raises(rs.ScenarioError, match="write for example detects_within = 5, 10"):
         _ = rs.run(detector(BEATING, "2 2", f"detects_within = {given}")).history
 
@@ -131,7 +131,7 @@ def test_a_bound_that_makes_no_sense_is_refused(detector, given):
 # --- kills and power cuts -------------------------------------------------------------------------
 
 
-def test_the_search_kills_a_peer(detector):
+def test_hunt_finds_a_bug_by_killing_a_peer(detector):
     [finding] = hunt(
         RandomSchedules(rs.load(detector(LINKED, "bug")), faults="crash"), schedules=16
     )
@@ -140,12 +140,12 @@ def test_the_search_kills_a_peer(detector):
     assert "was killed, so the code of peer" in finding.summary
 
 
-def test_the_end_of_a_peer_that_leaves_is_explained(detector):
+def test_why_shows_the_tcp_fin_of_a_leaving_peer(detector):
     run = rs.run(detector(LINKED, "bug"), "AT 50 LEAVE 2")
     assert "tcp-fin" in repr(run.why(violated="code"))
 
 
-def test_a_verdict_that_rests_on_a_power_cut_says_so(detector):
+def test_a_violation_caused_by_a_power_cut_mentions_the_power_cut(detector):
     scenario = rs.load(file := detector(LINKED))
     assert "power_cuts=False" in scenario.notes[0]
     assert "FAIL 3 was a power cut" in judged(file)["completeness"].text
@@ -153,21 +153,21 @@ def test_a_verdict_that_rests_on_a_power_cut_says_so(detector):
     assert "power_cuts" in finding.needs
 
 
-def test_a_detector_of_kills_passes_under_its_own_model(detector):
+def test_a_connection_based_detector_passes_when_assuming_no_power_cuts(detector):
     file = detector(LINKED, line=ONLY_KILLS)
     assert rs.run(file).verdict.outcome == "passed"
     assert [*rs.hunt(file, faults="crash,mixed,swarm", schedules=6)] == []
     assert "no machine loses power" in judged(file, "AT 100 FAIL 2")["assumptions"].text
 
 
-def test_plain_datagrams_cannot_tell_a_power_cut(detector):
+def test_verdicts_of_a_udp_detector_do_not_mention_power_cuts(detector):
     assert "power" not in repr(judged(detector(BEATING, "2 6", "detects_within = 1, 7")))
 
 
 # --- sweeps ---------------------------------------------------------------------------------------
 
 
-def test_a_sweep_has_the_figures_of_a_report(detector, caplog):
+def test_a_sweep_measures_detection_time_bandwidth_and_false_removals(detector, caplog):
     measures = "detection", "false_alarms", "traffic"
     [row] = rs.sweep(file := detector(BEATING, "2 6"), *measures, seeds=[1]).itertuples()
     assert 1.5 < row.first_seconds < 2.7 < 5.5 < row.all_seconds < 6.7
@@ -178,10 +178,10 @@ def test_a_sweep_has_the_figures_of_a_report(detector, caplog):
     assert lossy.false_removals[0] > 0
 
 
-def test_a_sweep_says_what_cannot_be_measured(detector, caplog):
+def test_a_sweep_warns_about_unmeasurable_columns(detector, caplog):
     file = detector(BEATING, "2 6", "keeps_members = False")
     rs.sweep(file, "false_alarms", "traffic", seeds=[1], rules=9)
-    assert [one.partition(" cannot be measured")[0] for one in caplog.messages] == [
+    assert [message.partition(" cannot be measured")[0] for message in caplog.messages] == [
         "false_suspicions and false_removals",
         "membership_bytes and store_bytes",
     ]

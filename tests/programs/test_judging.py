@@ -38,14 +38,14 @@ def example(tmp_path, monkeypatch):
 
 
 def verdicts(scenario):
-    return {one.name: one.standing for one in rs.judge_run(scenario, scenario.seed)}
+    return {verdict.name: verdict.standing for verdict in rs.judge_run(scenario, scenario.seed)}
 
 
 ALL_HOLD = dict.fromkeys(("code", "completeness", "accuracy", "agreement"), "holds")
 
 
 @pytest.mark.parametrize("timeout", [3, 25])
-def test_a_detector_has_the_time_that_it_needs(example, timeout):
+def test_deadlines_adapt_to_the_measured_timeout_of_a_detector(example, timeout):
     scenario = rs.load(example(("0.3, 3.0", f"0.3, {timeout}")))
     pace = scenario.code.pace
     assert (pace.member_list, pace.tick_ms, scenario.peers) == ("members", 100, 3)
@@ -58,7 +58,7 @@ def test_timeouts_shorter_than_a_tick_get_shorter_ticks(example):
     assert (scenario.capabilities.tick_ms, verdicts(scenario)) == (10, ALL_HOLD)
 
 
-def test_a_guessed_list_that_keeps_the_dead_is_judged_only_if_it_is_named(example):
+def test_a_guessed_list_keeping_crashed_peers_fails_only_if_named_in_member_list(example):
     file = example(('one["status"] = "failed"', "pass"))
     assert verdicts(guessed := rs.load(file)) == {"code": "holds", "completeness": "open"}
     assert 'member_list = "members"' in guessed.notes[0]
@@ -81,7 +81,7 @@ def test_only_joining_and_leaving_may_empty_a_list(example, line, timeline, accu
 
 
 @pytest.mark.parametrize("name", ["members", "remote_members"])
-def test_a_list_that_a_message_has_brought_is_not_taken_for_the_member_list(example, name):
+def test_a_local_variable_of_the_receiver_is_not_taken_for_the_member_list(example, name):
     received = "message = json.loads(self.socket.recv(4096))"
     forgetful = f"{name} = HOSTS[: 1 + int(time.time()) % 3]; {received}"
     scenario = rs.load(example((received, forgetful)))
@@ -95,18 +95,18 @@ def test_a_variable_of_a_function_may_be_the_member_list(example):
     assert (scenario.code.pace.member_list, verdicts(scenario)) == ("members (local)", ALL_HOLD)
 
 
-def test_a_list_with_a_vague_name_that_only_grows_is_pointed_out(example):
+def test_a_vaguely_named_list_keeping_a_crashed_peer_gets_a_note(example):
     edits = (".members", ".peers"), ("Member", "Node"), ('one["status"] = "failed"', "pass")
     assert "peers kept a crashed peer" in rs.load(example(*edits)).notes[0]
 
 
-def test_a_fault_that_it_has_not_declared_blames_nobody(example):
+def test_a_restart_causes_no_violation_unless_restarts_are_allowed(example):
     file, lines = example(), "AT 80 RESTART 3"
     assert verdicts(rs.load(file, lines, ticks=400))["completeness"] == "open"
     assert verdicts(rs.load(file, lines, ticks=400, allow="restarts"))["completeness"] == "violated"
 
 
-def test_the_courses_points_do_not_apply(example):
+def test_course_points_do_not_apply_to_a_program(example):
     told = CliRunner().invoke(main, ["grade", "singlefailure", "--node", str(example())])
     assert (told.exit_code, "points do not apply to heartbeat" in told.output) == (2, True)
 
@@ -116,7 +116,7 @@ def test_why_shows_the_sending_line_the_output_and_seconds(example):
     told = run.why(removed=3, by=1)
     played = Played(RunInputs.of(run.scenario))
     for step in told.steps:
-        check(step.fact, played, [played.messages[one.id] for one in step.messages])
+        check(step.fact, played, [played.messages[message.id] for message in step.messages])
         assert f"({step.tick / 10:g} s)" in step.text
     assert "sent by member.py:37" in repr(told)
     assert "vm03.example.org has failed" in repr(told)
@@ -125,11 +125,11 @@ def test_why_shows_the_sending_line_the_output_and_seconds(example):
 def test_the_search_finds_the_bug_of_the_example(example):
     scenario = rs.load(example(), allow="restarts")
     [finding] = hunt(RandomSchedules(scenario, faults=["crash", "rejoin", "swarm"]), schedules=60)
-    verbs = [one.verb() for one in rs.Scenario(finding.conf).timeline]
+    verbs = [action.verb() for action in rs.Scenario(finding.conf).timeline]
     assert (finding.broken.property, verbs) == ("completeness", ["FAIL", "RESTART"])
 
 
-def test_the_search_finds_nothing_in_the_mended_example(example):
+def test_the_search_finds_nothing_in_the_fixed_example(example):
     scenario = rs.load(example((BUG, 'beat > known["beat"]')), allow="all")
     assert [*hunt(RandomSchedules(scenario), schedules=24)] == []
 
@@ -158,10 +158,10 @@ CLIENTS = """
 """
 
 
-def test_operations_are_threads_whose_answers_are_judged(write):
+def test_client_operations_of_a_program_are_run_and_checked_for_consistency(write):
     lines = "AT 20 WRITE x 1 VIA 2\nAT 40 READ x VIA 2\nAT 45 CAS x 5 6 VIA 1\nAT 70 READ x VIA 2"
     run = rs.run(file := write(STORE, CLIENTS, peers=2), lines)
-    ends = [(one.outcome, one.value) for one in run.history.operations]
+    ends = [(op.outcome, op.value) for op in run.history.operations]
     assert ends == [("success", None), ("success", "1"), ("failure", None), ("success", "1")]
     assert run.verdict.summary == "Passed, but “invariant” was never at stake."
     assert "tcp-ack" not in repr(run.why(2))
@@ -204,8 +204,8 @@ def test_operations_are_threads_whose_answers_are_judged(write):
         ),
     ],
 )  # fmt: skip
-def test_what_new_program_guesses(tmp_path, text, guessed):
+def test_new_program_guesses_command_addresses_and_input_from_the_source(tmp_path, text, guessed):
     (tmp_path / "node.py").write_text(text)
     (tmp_path / "notes.txt").write_text("ssh ec2-54.example.com; see www.w3.org\n" * 9)
     (tmp_path / "client.py").write_text("print('a longer file that serves nothing')\n" * 9)
-    assert {one.name: one.value for one in guess_class(tmp_path, ".")[1]} == guessed
+    assert {guess.name: guess.value for guess in guess_class(tmp_path, ".")[1]} == guessed

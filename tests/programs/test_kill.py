@@ -80,7 +80,7 @@ def seen(write, play):
 
 @pytest.mark.filterwarnings("ignore::ResourceWarning")
 @pytest.mark.skipif(sys.platform != "linux", reason="the virtual system stands for Linux")
-def test_what_real_sockets_see_of_a_killed_process():
+def test_real_sockets_see_a_killed_process_as_expected_on_linux():
     text = f"import socket, time\n{VICTIM}\nvictim('127.0.0.1', 0)"
     names = {"socket": socket, "time": time}
     exec(SURVIVOR, names)
@@ -105,18 +105,18 @@ def test_what_real_sockets_see_of_a_killed_process():
         ["AT 38 PAUSE 1", "AT 40 KILL 1"],
     ],
 )
-def test_virtual_sockets_see_the_same(seen, lines):
+def test_virtual_sockets_see_a_killed_process_as_real_linux_sockets_do(seen, lines):
     assert seen(*lines) == ON_LINUX
 
 
-def test_the_machine_repeats_an_end_of_file_that_is_lost(seen):
+def test_a_lost_end_of_file_of_a_killed_process_is_sent_again(seen):
     assert seen("AT 39 DROP 1.0 UNTIL 45", "AT 40 KILL 1")["end of file"] == "b''"
 
 
 @pytest.mark.parametrize(("line", "rules"), [("FAIL 1", 10), ("LEAVE 1", 9)])
 def test_a_machine_without_power_is_silent(seen, line, rules):
     found = seen(f"AT 40 {line}", rules=rules)
-    assert {found[one] for one in ("end of file", "connecting", "connected UDP")} == {
+    assert {found[case] for case in ("end of file", "connecting", "connected UDP")} == {
         "TimeoutError"
     }
 
@@ -138,7 +138,7 @@ def test_a_program_can_start_again_at_once(write, play, again):
     assert play(write(program, peers=2), lines).printed == ["b'up' b''"] * 2
 
 
-def test_for_peers_without_sockets_it_is_a_crash():
+def test_kill_equals_fail_for_peers_without_sockets():
     killed, failed = (
         rs.run("MAX_NNB: 4\nTICKS: 80", f"AT 20 {verb} 2") for verb in ("KILL", "FAIL")
     )

@@ -24,7 +24,7 @@ from ringscope.cli import main
         ("__import__('pty').fork()", "start a process"),
     ],
 )
-def test_a_limit_is_named_with_its_line_although_the_program_catches_all(write, call, limit):
+def test_an_unsupported_call_is_reported_even_if_the_program_catches_everything(write, call, limit):
     file = write(f"try: {call}\nexcept BaseException: pass\ninput()", peers=2)
     with pytest.raises(rs.ScenarioError, match=f"main.py:2: a peer .*{limit}.* limit of Ringscope"):
         _ = rs.run(file).history
@@ -40,12 +40,12 @@ def test_a_limit_is_named_with_its_line_although_the_program_catches_all(write, 
         "from select import epoll",
     ],
 )
-def test_nothing_else_hides_a_limit(write, program):
+def test_use_of_epoll_is_reported_inside_suppress_a_task_or_an_import(write, program):
     with pytest.raises(rs.ScenarioError, match=r"main.py:2: a peer has no epoll"):
         _ = rs.run(write(program, "member_list = 'members'", peers=2)).history
 
 
-def test_a_program_may_do_without_ipv6(write, play):
+def test_a_program_may_fall_back_from_ipv6_to_ipv4(write, play):
     program = """
         try:
             mine = socket.socket(socket.AF_INET6)
@@ -76,7 +76,9 @@ LATE = """
         "hunt mine.py --schedules 40 --jobs 1",
     ],
 )
-def test_a_limit_that_only_a_fault_reaches_gives_no_verdict(write, monkeypatch, command):
+def test_an_unsupported_call_reached_only_after_a_fault_gives_no_verdict(
+    write, monkeypatch, command
+):
     settings = "uses_disk, workload = True, 'g-set'\ndef read(self): return []"
     monkeypatch.chdir((file := write(LATE, settings, peers=3)).parent)
     file.with_name("late.conf").write_text("MAX_NNB: 3\nAT 20 FAIL 1\nAT 30 RESTART 1 KEEP")

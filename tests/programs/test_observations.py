@@ -15,7 +15,7 @@ from ringscope.nodes.programs import machine
 UDP = "socket.socket(type=socket.SOCK_DGRAM)"
 
 
-def test_it_names_the_lines_of_usual_mistakes(write, play):
+def test_common_socket_and_lock_mistakes_are_reported_with_their_lines(write, play):
     program = f"""
         (mine := {UDP}).bind(("", 7))
         first, second = threading.Lock(), threading.Lock()
@@ -35,7 +35,7 @@ def test_it_names_the_lines_of_usual_mistakes(write, play):
             mine.sendto(b"ack", mine.recvfrom(1024)[1])
     """
     played = play(write(program, peers=3))
-    assert {key: one.peer for key, one in played.observed.items()} == {
+    assert {key: event.peer for key, event in played.observed.items()} == {
         ("cut", "main.py:17"): 1,
         ("closed", "main.py:9"): 2,
         ("lock", "main.py:7"): 2,
@@ -50,7 +50,7 @@ def test_it_names_the_lines_of_usual_mistakes(write, play):
     assert played.errors == []
 
 
-def test_a_dead_thread_is_an_error_and_no_crash(write, play):
+def test_an_exception_in_a_thread_is_an_error_but_does_not_crash_the_peer(write, play):
     program = """
         def lose_connection():
             raise ConnectionResetError
@@ -65,16 +65,16 @@ def test_a_dead_thread_is_an_error_and_no_crash(write, play):
         asyncio.run(main())
     """
     played = play(write(program))
-    assert [(one.line, one.tick, one.peer_goes_on) for one in played.errors] == [
+    assert [(error.line, error.tick, error.peer_goes_on) for error in played.errors] == [
         (11, 0, True),
         (9, 10, True),
         (5, 20, True),
     ]
     assert (played.printed[-1], [*played.observed]) == ("alive", [("dead-thread", "main.py:3")])
-    assert not any(type(one) is rs.events.PeerFailed for one in played.events)
+    assert not any(type(event) is rs.events.PeerFailed for event in played.events)
 
 
-def test_it_names_exceptions_that_tasks_pools_and_servers_keep_to_themselves(write, play):
+def test_exceptions_swallowed_by_tasks_pools_and_servers_are_reported(write, play):
     program = f"""
         import concurrent.futures, socketserver
         async def call(function): function()
@@ -92,10 +92,10 @@ def test_it_names_exceptions_that_tasks_pools_and_servers_keep_to_themselves(wri
     """
     played = play(write(program))
     assert {*played.observed} == {("dead-thread", f"main.py:{line}") for line in (5, 9, 11)}
-    assert [one.line for one in played.errors] == [6]
+    assert [error.line for error in played.errors] == [6]
 
 
-def test_the_class_is_not_blamed_for_clients_that_a_dead_thread_leaves_unanswered(write):
+def test_unanswered_clients_are_attributed_to_a_dead_thread_not_to_the_class(write):
     program = "threading.Thread(target=lambda: 1 / 0).start(); input()"
     file = write(program, "workload = 'g-set'\ndef read(self): return self.main.elements")
     told = CliRunner().invoke(main, ["run", str(file), "--out", str(file.parent / "runs")])
@@ -105,14 +105,16 @@ def test_the_class_is_not_blamed_for_clients_that_a_dead_thread_leaves_unanswere
 
 
 @pytest.mark.parametrize(("data", "lines"), [('b"same"', [4]), ('b"%d" % n', [])])
-def test_a_storm_stops_its_peer_and_a_file_does_not(write, play, data, lines):
+def test_a_burst_of_datagrams_is_an_error_only_if_the_datagrams_are_identical(
+    write, play, data, lines
+):
     program = f"""
         mine = {UDP}
         for n in range(3000):
             mine.sendto({data}, ("vm2", 7))
         threading.Event().wait()
     """
-    assert [one.line for one in play(write(program, peers=1)).errors] == lines
+    assert [error.line for error in play(write(program, peers=1)).errors] == lines
 
 
 @pytest.mark.parametrize(
@@ -154,7 +156,9 @@ def test_a_storm_stops_its_peer_and_a_file_does_not(write, play, data, lines):
         ("", "python = 'absent'", "absent cannot be started"),
     ],
 )
-def test_what_is_no_fault_of_the_program_gets_no_verdict(write, program, settings, said):
+def test_setup_mistakes_and_unsupported_features_are_refused_on_loading(
+    write, program, settings, said
+):
     with pytest.raises(rs.ScenarioError, match=said):
         rs.load(write(program, settings))
 
@@ -168,19 +172,19 @@ def test_a_typo_in_an_invariant_gets_no_verdict_and_a_failed_assertion_does(writ
     )
 
 
-def test_a_library_that_is_too_large_is_to_be_installed(write):
+def test_a_too_large_module_is_refused_with_advice_to_use_pip(write):
     with pytest.raises(rs.ScenarioError, match="install large libraries with pip"):
         rs.load(write("", large="#" * 1_000_000))
 
 
-def test_a_loop_without_end_is_named(write, monkeypatch):
+def test_a_tick_taking_too_much_real_time_is_reported(write, monkeypatch):
     monkeypatch.setattr(machine, "PATIENCE", 2)
     monkeypatch.setattr(socket.socket, "settimeout", lambda *_: None)  # the machine may be busy
     with pytest.raises(rs.ScenarioError, match="one tick has taken 2 real seconds"):
         rs.load(write("open(os.pipe()[0]).read()"))
 
 
-def test_it_never_reaches_a_real_socket(write, play):
+def test_a_program_never_reaches_a_real_socket(write, play):
     with (
         socket.create_server(("127.0.0.1", 0)) as tcp,
         socket.socket(type=socket.SOCK_DGRAM) as udp,
@@ -217,7 +221,7 @@ os.kill(os.getpid(), 9)
     assert (ended.stdout, ended.stderr, [*scratch.iterdir()]) == (b"1\n", b"", [])
 
 
-def test_a_version_is_all_its_files_but_none_of_ringscopes_output(write, play, tmp_path):
+def test_a_program_version_covers_its_files_but_not_ringscope_output(write, play, tmp_path):
     file = write("print(open('data.txt').read()); input()")
     (tmp_path / "app" / "data.txt").write_text("old")
     old = rs.load(file)

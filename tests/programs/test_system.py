@@ -18,7 +18,7 @@ FOREVER = "\nthreading.Event().wait()\n"
 
 
 @pytest.mark.parametrize("python", PYTHONS)
-def test_sockets_threads_and_asyncio_do_what_real_ones_do(write, play, python):
+def test_sockets_threads_and_asyncio_behave_as_in_a_real_process(write, play, python):
     real = subprocess.check_output([python, "-W", "ignore", BOTH_WAYS], text=True).splitlines()
     file = write(f"import both{FOREVER}", f"python = {python!r}", both=BOTH_WAYS.read_text())
     assert play(file).printed == real
@@ -40,7 +40,7 @@ CHANCES = """
 
 
 @pytest.mark.parametrize("python", PYTHONS)
-def test_the_seed_decides_all_chance(write, play, python, monkeypatch):
+def test_the_seed_determines_all_randomness_of_a_program(write, play, python, monkeypatch):
     file = write(CHANCES, f"python = {python!r}")
     first = play(file, seed=1).printed
     monkeypatch.setattr(life, "_TAPE", life.Tape())
@@ -49,7 +49,7 @@ def test_the_seed_decides_all_chance(write, play, python, monkeypatch):
     assert len(first) == 5
 
 
-def test_a_program_that_does_not_repeat_is_told_the_line(write):
+def test_a_nondeterministic_program_is_refused_with_the_sending_line(write):
     program = """
         socket.socket(type=socket.SOCK_DGRAM).sendto(os.getcwd().encode(), ("vm2", 7))
         threading.Event().wait()
@@ -63,14 +63,16 @@ def test_output_does_not_depend_on_which_peer_has_compiled_a_file(write, play):
     assert play(file).printed == ["False", "False"]
 
 
-def test_a_run_that_was_played_starts_no_process_again(write, play, monkeypatch):
+def test_repeating_a_run_starts_no_process(write, play, monkeypatch):
     file = write(CHANCES)
     first = play(file).events
     monkeypatch.setattr(life, "machine_of", None)
     assert play(file).events == first
 
 
-def test_another_worker_looks_back_without_a_process(write, play, monkeypatch):
+def test_a_worker_replays_the_run_of_another_worker_without_starting_a_process(
+    write, play, monkeypatch
+):
     file = write(f"{CHANCES}    # of two workers")
     first = play(file, seed=3).events
     with monkeypatch.context() as other:
@@ -119,7 +121,7 @@ def test_tcp_delivers_each_byte_once_and_in_order_under_all_faults(write, play):
         assert play(file, faults, seed=seed, ticks=1500).printed == [sent]
 
 
-def test_a_connection_to_a_peer_that_has_restarted_is_reset(write, play):
+def test_a_connection_to_a_restarted_peer_is_reset(write, play):
     [error] = play(write(STREAM, peers=2), "AT 25 FAIL 1\nAT 27 RESTART 1").errors
     assert (error.peer, error.line, error.error[:20]) == (2, 10, "ConnectionResetError")
 
@@ -149,7 +151,7 @@ CONNECTED = "mine.connect(('vm2', 7)); mine.send(b'?')"
         ("mine.sendto(b'?', ('vm2', 7))", "", 10, "TimeoutError"),
     ],
 )
-def test_a_peer_with_power_refuses_the_datagram_of_a_connected_socket(
+def test_a_closed_port_of_a_live_peer_refuses_a_connected_udp_socket(
     write, play, sending, timeline, rules, error
 ):
     assert play(write(ASKING.format(sending), peers=2), timeline, rules=rules).printed == [error]
@@ -240,7 +242,7 @@ def test_a_port_is_open_only_at_its_address(write, play, bound, asked, printed):
 
 
 @pytest.mark.parametrize("python", PYTHONS)
-def test_a_thread_waits_for_a_module_that_another_one_imports(write, play, python):
+def test_a_thread_waits_for_a_module_being_imported_by_another_thread(write, play, python):
     program = """
         def work():
             import slow
@@ -251,7 +253,7 @@ def test_a_thread_waits_for_a_module_that_another_one_imports(write, play, pytho
     assert play(write(program, f"python = {python!r}", slow=slow)).printed == ["True", "True"]
 
 
-def test_the_programs_hook_gets_what_ends_a_thread(write, play):
+def test_threading_excepthook_receives_the_exception_of_a_thread(write, play):
     program = """
         threading.excepthook = lambda ended: print(ended.exc_type.__name__, ended.thread.name)
         threading.Thread(target=lambda: 1 / 0, name="mine").start()
@@ -297,7 +299,7 @@ def test_peers_may_differ_only_by_their_port(write, play):
     assert printed == ["b'2' ('127.0.0.1', 5002)", "b'2' ('127.0.0.1', 6002)"]
 
 
-def test_it_gets_its_arguments_variables_and_typed_lines(write, play):
+def test_a_program_gets_its_arguments_environment_and_typed_lines(write, play):
     settings = """
         command = "python3 -u helper.py & main.py {host} '{ip} x'"
         hosts, types, leaves = "pc{n:02}.example.org", "join {n}\\nlist", "bye"
@@ -315,7 +317,7 @@ def test_it_gets_its_arguments_variables_and_typed_lines(write, play):
     helper, given, *typed = played.printed
     assert json.loads(given) == ["pc01.example.org", "10.0.0.1 x", "id1", "pc01.example.org"]
     assert (helper, typed) == ("__main__", ["join 1", "list"])
-    assert [one.tick for one in played.events if type(one) is rs.events.PeerLeft] == [50]
+    assert [event.tick for event in played.events if type(event) is rs.events.PeerLeft] == [50]
 
 
 @pytest.mark.parametrize(("leaves", "printed"), [("", 6), ("leaves = 'bye'", 9)])
@@ -324,7 +326,7 @@ def test_only_a_program_with_a_goodbye_has_time_for_leaving(write, play, leaves,
     assert len(play(write(program, leaves), "AT 55 LEAVE 1").printed) == printed
 
 
-def test_a_loop_that_polls_lets_time_pass_and_keeps_up(write, play):
+def test_a_polling_loop_lets_time_pass_and_still_processes_all_jobs(write, play):
     program = """
         jobs, done = [], []
         def poll():
@@ -344,7 +346,7 @@ def test_a_loop_that_polls_lets_time_pass_and_keeps_up(write, play):
     assert (played.printed, [*played.observed]) == (["5000"], [("polling", "main.py:4")])
 
 
-def test_the_keyboard_is_read_in_any_way_and_atexit_waits_for_all_threads(write, play):
+def test_stdin_can_be_read_in_several_ways_and_atexit_waits_for_all_threads(write, play):
     program = """
         __import__("atexit").register(print, "bye")
         socket.socket(type=socket.SOCK_DGRAM).sendto(b"hello", ("vm2", 7))

@@ -72,11 +72,11 @@ def writes(copy: Copy, *targets: int, does: str | None) -> list[tuple[int, Write
     return [(target, WriteRequest(7, "key", copy, does, voters)) for target in targets]  # type: ignore[arg-type]
 
 
-def test_first_all_replicas_are_asked() -> None:
+def test_an_operation_starts_by_querying_all_replicas() -> None:
     assert Bench(UPDATE).sent == [(replica, UPDATE) for replica in REPLICAS]
 
 
-def test_a_read_ends_when_a_quorum_holds_the_same() -> None:
+def test_a_read_ends_when_a_quorum_holds_the_same_copy() -> None:
     bench = Bench(READ)
     assert bench.hear(A, V1) is None
     ended = bench.hear(B, V1)
@@ -85,7 +85,7 @@ def test_a_read_ends_when_a_quorum_holds_the_same() -> None:
     assert bench.sent == []
 
 
-def test_a_declined_repair_ends_if_a_quorum_holds_the_same() -> None:
+def test_a_declined_repair_ends_if_a_quorum_holds_the_same_copy() -> None:
     bench = Bench(replace(READ, repairs=True))
     assert bench.hear(A, V1, declining(ASKED)) is None
     ended = bench.hear(B, V1)
@@ -94,7 +94,9 @@ def test_a_declined_repair_ends_if_a_quorum_holds_the_same() -> None:
 
 
 @pytest.mark.parametrize(("query", "other"), [(READ, V2), (UPDATE, V1), (DELETE, V1)])
-def test_a_declined_repair_has_no_promise_to_write_on(query: QueryRequest, other: Copy) -> None:
+def test_a_declined_repair_queries_again_instead_of_writing(
+    query: QueryRequest, other: Copy
+) -> None:
     bench = Bench(replace(query, repairs=True))
     bench.hear(A, V1, declining(ASKED))
     assert bench.hear(B, other) is None
@@ -114,7 +116,7 @@ def promised_by(bench: Bench, *peers: int, has_rival: bool = True) -> list[objec
 
 
 @pytest.mark.parametrize("query", [UPDATE, DELETE, replace(READ, repairs=True)])
-def test_a_writer_with_a_rival_and_too_few_promises_insists_once_at_all_replicas(query) -> None:
+def test_a_writer_with_a_rival_and_too_few_promises_sends_a_single_insisting_round(query) -> None:
     bench, insisting = Bench(query), replace(query, insists=True)
     assert promised_by(bench, A) == [(replica, insisting) for replica in REPLICAS]
     assert promised_by(bench, A) == []
@@ -122,13 +124,13 @@ def test_a_writer_with_a_rival_and_too_few_promises_insists_once_at_all_replicas
     assert [target for target, _ in bench.sent] == [B, C]
 
 
-def test_nobody_insists_who_has_a_quorum_or_no_rival_or_only_reads() -> None:
+def test_no_insisting_query_is_sent_with_a_quorum_without_a_rival_or_for_a_read() -> None:
     assert promised_by(Bench(UPDATE), A, B) == writes(NEW, *REPLICAS, does="update")
     assert promised_by(Bench(UPDATE), A, has_rival=False) == []
     assert promised_by(Bench(READ), A) == []
 
 
-def test_where_answers_differ_the_newest_copy_is_written_back_before_anybody_is_told() -> None:
+def test_a_read_with_differing_replies_writes_back_the_newest_copy_before_ending() -> None:
     bench = Bench(READ)
     bench.hear(A, V1)
     assert bench.hear(B, V2) is None
@@ -138,7 +140,7 @@ def test_where_answers_differ_the_newest_copy_is_written_back_before_anybody_is_
     assert (ended.outcome, ended.value) == ("success", "two")
 
 
-def test_a_newer_delete_beats_the_copies_that_have_not_heard_of_it() -> None:
+def test_a_newer_tombstone_wins_over_older_copies() -> None:
     bench = Bench(READ)
     bench.hear(A, GONE)
     bench.hear(B, V1)
@@ -156,7 +158,7 @@ def test_a_newer_delete_beats_the_copies_that_have_not_heard_of_it() -> None:
         (DELETE, V1, Copy(ASKED, None)),
     ],
 )
-def test_what_the_newest_copy_allows_is_written_and_then_told(
+def test_an_allowed_write_succeeds_once_a_quorum_has_stored_the_copy(
     request_: QueryRequest, held: Copy | None, written: Copy
 ) -> None:
     bench = Bench(request_)
@@ -172,7 +174,7 @@ def test_what_the_newest_copy_allows_is_written_and_then_told(
 @pytest.mark.parametrize(
     ("request_", "held"), [(CREATE, V1), (UPDATE, None), (UPDATE, GONE), (DELETE, None)]
 )
-def test_what_it_does_not_allow_fails_and_nothing_is_written(
+def test_a_disallowed_write_fails_and_writes_nothing(
     request_: QueryRequest, held: Copy | None
 ) -> None:
     bench = Bench(request_)
@@ -203,7 +205,7 @@ def test_a_refused_write_repairs_just_above_the_promise_of_a_stale_replica() -> 
     assert bench.end_tick() == [replace(CREATE, version=version, repairs=True)]
 
 
-def test_a_repair_ranks_by_the_promise_in_its_way_and_ignores_late_replies() -> None:
+def test_a_repair_takes_its_rank_from_the_blocking_promise_and_ignores_late_replies() -> None:
     bench, promise = Bench(READ), Promise((15, 2, 3), (15, 2, 3))
     known = dict.fromkeys(REPLICAS, 0)
     bench.subject.on_reply(A, Reply(7, ASKED, V1, known, True, True, promise), 102)
@@ -218,7 +220,7 @@ def test_a_repair_ranks_by_the_promise_in_its_way_and_ignores_late_replies() -> 
     assert {message.copy for _, message in bench.sent} == {Copy(query.version, "one")}
 
 
-def test_a_write_asks_again_if_a_stale_replica_has_given_no_promise() -> None:
+def test_a_write_queries_again_if_a_stale_replica_has_given_no_promise() -> None:
     bench = Bench(UPDATE)
     bench.hear(A, None)
     bench.hear(B, V1)
@@ -226,7 +228,7 @@ def test_a_write_asks_again_if_a_stale_replica_has_given_no_promise() -> None:
     assert bench.end_tick() == [replace(UPDATE, version=(102, 7, 9), needs_promise=True)]
 
 
-def test_a_write_rests_only_on_the_replicas_that_have_promised() -> None:
+def test_a_write_lists_only_promising_replicas_as_voters() -> None:
     bench = Bench(UPDATE)
     bench.hear(C, None)
     bench.hear(A, V1)
@@ -234,7 +236,7 @@ def test_a_write_rests_only_on_the_replicas_that_have_promised() -> None:
     assert bench.sent == writes(NEW, A, B, C, does="update")
 
 
-def test_who_comes_too_late_asks_again_with_a_newer_version() -> None:
+def test_a_preempted_write_queries_again_with_a_newer_version() -> None:
     bench = Bench(UPDATE)
     assert bench.hear(A, V1, asked=(105, 8, 3)) is None
     assert {message.version for _, message in bench.sent if isinstance(message, QueryRequest)} == {
@@ -254,14 +256,14 @@ def test_late_duplicate_and_unknown_replies_change_nothing() -> None:
     assert bench.hear(C, V1) is None
 
 
-def test_the_timeout_is_kept_to_the_tick() -> None:
+def test_an_operation_times_out_exactly_at_its_deadline() -> None:
     subject = Bench(UPDATE).subject
     assert list(subject.expire(109)) == []
     assert [ended.outcome for ended in subject.expire(110)] == ["timeout"]
     assert list(subject.expire(111)) == []
 
 
-def test_silent_replicas_are_asked_again_the_others_are_not() -> None:
+def test_a_query_is_resent_only_to_silent_replicas() -> None:
     bench = Bench(UPDATE)
     bench.hear(B, V1)
     asked: dict[int, list[tuple[int, StoreMessage]]] = {}
@@ -273,7 +275,7 @@ def test_silent_replicas_are_asked_again_the_others_are_not() -> None:
     assert {now for now, sent in asked.items() if sent} == {103, 106, 109}
 
 
-def test_both_rounds_follow_the_ring() -> None:
+def test_query_and_write_retries_go_to_the_replicas_of_the_new_ring() -> None:
     other = Ring(set(range(1, 6)) - {A}, 3)
     asking, writing = Bench(UPDATE), Bench(UPDATE)
     writing.hear(A, V1)
@@ -293,7 +295,7 @@ copies = st.sampled_from([None, V1, V2, GONE, NEW, Copy(ASKED, None), Copy(ASKED
     replies=st.lists(st.tuples(st.sampled_from([A, B, C]), copies)),
     request_=st.sampled_from([READ, CREATE, UPDATE, DELETE]),
 )
-def test_an_operation_ends_exactly_once_and_a_failed_one_wrote_nothing(
+def test_an_operation_ends_exactly_once_and_writes_nothing_on_failure(
     replies: list[tuple[int, Copy | None]], request_: QueryRequest
 ) -> None:
     bench = Bench(request_)
@@ -310,7 +312,7 @@ def test_an_operation_ends_exactly_once_and_a_failed_one_wrote_nothing(
 @pytest.mark.parametrize(
     ("quorum", "most", "expected"), [(2, 3, 2), (2, 2, 2), (2, 1, 1), (3, 2, 2), (2, 0, 1)]
 )
-def test_a_quorum_is_never_more_than_the_members_there_ever_were(
+def test_effective_quorum_is_capped_by_the_largest_group_size_so_far(
     quorum: int, most: int, expected: int
 ) -> None:
     assert effective_quorum(quorum, most) == expected

@@ -383,7 +383,7 @@ def without_needless_lines(lines: list[str]) -> list[str]:
 @pytest.mark.parametrize(
     "numbers", [range(150), pytest.param(range(150, 500), marks=pytest.mark.release)]
 )
-def test_the_kernels_say_and_send_what_the_model_does(numbers: range) -> None:
+def test_gossip_kernels_produce_the_same_events_and_messages_as_the_model(numbers: range) -> None:
     seen: Counter[str] = Counter()
     for number in numbers:
         lines = RandomScenario(number).lines()

@@ -120,14 +120,16 @@ def test_members_are_suspected_then_removed(age: int, said: int) -> None:
         (99, m.UNLISTED, [member_lists.WAS_REMOVED]),
     ],
 )
-def test_facts_are_how_reports_differ(before: int, report: int, facts: list[int]) -> None:
+def test_diff_reports_returns_the_membership_changes_between_two_reports(
+    before: int, report: int, facts: list[int]
+) -> None:
     said, found = (row(99, report), row(98, before)), box()
     member_lists.diff_reports(0, False, *said, found)
     assert content(found) == [(fact, 0, 1) for fact in facts]
     assert member_lists.reports_differ(*said) == bool(facts)
 
 
-def test_a_peer_that_starts_forgets_what_it_was() -> None:
+def test_diff_reports_ignores_the_previous_report_of_a_starting_peer() -> None:
     found = box()
     member_lists.diff_reports(0, True, row(99, m.UNLISTED, 7), row(80, 80, 80), found)
     assert content(found) == [(member_lists.JOINED, 0, 2)]
@@ -136,11 +138,11 @@ def test_a_peer_that_starts_forgets_what_it_was() -> None:
 # --- joining -------------------------------------------------------------------------------------
 
 
-def test_a_joining_peer_asks_the_introducer_and_now_and_then_somebody_else() -> None:
+def test_join_requests_go_to_the_introducer_and_sometimes_to_other_peers() -> None:
     assert [m.join_target(3, attempt, 5) for attempt in range(8)] == [0, 4, 0, 0, 0, 1, 0, 2]
 
 
-def test_whoever_has_asked_everybody_in_vain_starts_the_group_anew() -> None:
+def test_a_peer_starts_a_new_group_after_all_join_requests_fail() -> None:
     assert m.join_target(3, 9, 5) == m.join_target(3, 20, 5) == -1
     assert [m.join_target(0, attempt, 3) for attempt in range(3)] == [1, 2, -1]
     assert m.join_target(0, 0, 1) == -1

@@ -67,9 +67,7 @@ def test_a_client_s_request_goes_to_the_replica_set() -> None:
     ]
 
 
-def test_a_replica_answers_what_it_holds_then_stores_what_is_written_and_reports_that_once() -> (
-    None
-):
+def test_a_replica_replies_to_a_query_and_reports_a_repeated_write_only_once() -> None:
     bench = Bench(REPLICAS[0])
     bench.turn(51, (9, CREATE))
     assert bench.sent == [(9, Reply(1, CREATE.version, None, KNOWN, is_promise=True))]
@@ -85,7 +83,7 @@ def test_a_replica_answers_what_it_holds_then_stores_what_is_written_and_reports
     assert bench.events == []
 
 
-def test_a_refusal_is_reported_once_however_often_it_is_asked() -> None:
+def test_a_refusal_is_reported_once_for_a_repeated_query() -> None:
     bench = Bench(REPLICAS[0])
     update = QueryRequest("update", 2, KEY, "other", (60, 2, 9), REPLICAS)
     bench.turn(61, (9, update))
@@ -95,20 +93,20 @@ def test_a_refusal_is_reported_once_however_often_it_is_asked() -> None:
     assert bench.events == []
 
 
-def test_a_read_is_reported_with_what_it_found() -> None:
+def test_a_read_is_reported_with_the_value_found() -> None:
     bench = Bench(REPLICAS[0])
     bench.turn(53, (9, WRITE))
     bench.turn(61, (9, QueryRequest("read", 2, KEY, None, (60, 2, 9), REPLICAS)))
     assert bench.events == [ReplicaAnswered(61, 2, "read", KEY, "value", REPLICAS[0], True)]
 
 
-def test_a_repair_is_stored_and_is_no_write_of_a_client() -> None:
+def test_a_repair_is_stored_but_not_reported_as_a_client_write() -> None:
     bench = Bench(REPLICAS[0])
     bench.turn(63, (9, WriteRequest(2, KEY, COPY, None)))
     assert bench.events == [CopyStored(63, REPLICAS[0], KEY, "value", COPY.version, "repair")]
 
 
-def test_a_peer_that_is_no_replica_does_not_answer() -> None:
+def test_a_peer_outside_the_replica_set_does_not_answer() -> None:
     bench = Bench(next(peer for peer in RING.members if peer not in REPLICAS))
     bench.turn(51, (9, CREATE))
     assert bench.sent == []
@@ -125,7 +123,7 @@ def restarted(*others: Bench) -> Bench:
     return bench
 
 
-def test_a_new_replica_answers_once_all_old_ones_have_handed_over() -> None:
+def test_a_new_replica_answers_only_after_all_old_replicas_have_handed_over() -> None:
     second, third = Bench(REPLICAS[1]), Bench(REPLICAS[2])
     third.turn(50, (9, WRITE))
     assert not restarted(third).node.can_answer(KEY, REPLICAS)
@@ -134,7 +132,7 @@ def test_a_new_replica_answers_once_all_old_ones_have_handed_over() -> None:
     assert node.replica.copies == {KEY: COPY}
 
 
-def test_it_inherits_promises_and_confirms_no_copy_that_they_forbid() -> None:
+def test_a_restarted_replica_inherits_promises_and_contests_an_older_copy() -> None:
     second, third, older = Bench(REPLICAS[1]), Bench(REPLICAS[2]), Copy((49, 2, 8), "older")
     second.turn(50, (9, CREATE))
     third.turn(50, (8, WriteRequest(2, KEY, older, "create")))
@@ -143,25 +141,27 @@ def test_it_inherits_promises_and_confirms_no_copy_that_they_forbid() -> None:
     assert dict(bench.sent)[8].is_contested
 
 
-def test_a_write_whose_promises_went_down_with_a_replica_is_not_stored() -> None:
+def test_a_write_based_on_the_promise_of_a_since_restarted_replica_is_not_stored() -> None:
     third = Bench(REPLICAS[2])
     restarted(third)
     third.turn(53, (9, WRITE))
     assert third.node.replica.copies == {}
 
 
-def test_a_reply_from_before_a_restart_does_not_count_with_one_from_after_it() -> None:
+def test_replies_from_before_and_after_a_restart_do_not_form_a_quorum() -> None:
     bench, (first, second, third) = Bench(), REPLICAS
     bench.begin(CREATE, 50)
     known = (KNOWN | {first: incarnation} for incarnation in (0, 51))
-    before, after = (Reply(1, CREATE.version, None, one, is_promise=True) for one in known)
+    before, after = (
+        Reply(1, CREATE.version, None, incarnations, is_promise=True) for incarnations in known
+    )
     bench.turn(52, (first, before), (second, after))
     assert bench.sent == []
     bench.turn(52, (third, before))
     assert {type(message) for _, message in bench.sent} == {WriteRequest}
 
 
-def test_who_waited_for_another_writer_is_answered_when_that_has_written() -> None:
+def test_a_waiting_writer_is_answered_after_the_earlier_write_is_stored() -> None:
     bench = Bench(REPLICAS[0])
     second = QueryRequest("create", 2, KEY, "other", (50, 2, 8), REPLICAS, 60)
     bench.turn(51, (9, CREATE), (8, second))
@@ -174,7 +174,7 @@ def test_who_waited_for_another_writer_is_answered_when_that_has_written() -> No
     assert ReplicaAnswered(53, 2, "create", KEY, "other", REPLICAS[0], False) in bench.events
 
 
-def test_two_answers_and_two_copies_end_a_write_and_a_third_changes_nothing() -> None:
+def test_a_write_ends_after_two_promises_and_two_stores_and_ignores_the_third() -> None:
     bench = Bench()
     bench.begin(CREATE, 50)
     promise = Reply(1, CREATE.version, None, KNOWN, is_promise=True)
@@ -184,7 +184,7 @@ def test_two_answers_and_two_copies_end_a_write_and_a_third_changes_nothing() ->
     assert bench.events == [OperationEnded(54, 1, "create", KEY, "value", 9, "success", 2, 2)]
 
 
-def test_unanswered_requests_are_sent_again_to_those_who_did_not_answer() -> None:
+def test_unanswered_requests_are_resent_only_to_silent_replicas() -> None:
     bench = Bench()
     bench.begin(CREATE, 50)
     assert bench.turn(52, (REPLICAS[1], Reply(1, CREATE.version, None, KNOWN))) == 53
@@ -207,7 +207,7 @@ def test_a_quorum_does_not_shrink_when_members_are_removed() -> None:
     assert bench.events[-1] == OperationStarted(50, 1, "create", KEY, "value", 1, (1,), 2)
 
 
-def test_what_a_dying_coordinator_leaves_open_is_lost_for_good() -> None:
+def test_abort_pending_ends_open_operations_as_lost() -> None:
     bench = Bench()
     bench.begin(CREATE, 50)
     bench.events.clear()

@@ -49,7 +49,7 @@ ROLL_CALL = MembershipProtocol(
 
 
 @pytest.mark.slow
-def test_a_stranger_s_protocol_runs_a_scenario_of_the_course(
+def test_a_third_party_membership_protocol_gets_full_marks_in_the_read_scenario(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setitem(PROTOCOLS, "ROLL_CALL", ROLL_CALL)
@@ -76,7 +76,7 @@ def played(*lines: str) -> tuple[Cluster, list[object]]:
     return cluster, events
 
 
-def test_everybody_finds_out_in_the_same_tick() -> None:
+def test_all_to_all_peers_detect_a_crash_in_the_same_tick() -> None:
     """One heartbeat later than T_FAIL and T_CLEANUP, as no news come by way of others."""
     _, events = played("AT 50 FAIL 3")
     ticks = {type(e): e.tick for e in events if isinstance(e, MembersSuspected | MembersRemoved)}
@@ -98,6 +98,6 @@ def test_everybody_finds_out_in_the_same_tick() -> None:
     ],
     ids=" ".join,
 )
-def test_lists_are_right_again_after_whatever_happened(lines: list[str]) -> None:
+def test_all_to_all_member_lists_recover_after_faults(lines: list[str]) -> None:
     cluster, _ = played(*lines)
     assert [peer.known_by for peer in cluster.snapshot().peers] == [cluster.size - 1] * cluster.size

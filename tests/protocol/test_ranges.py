@@ -19,15 +19,17 @@ def ranges(positions):
 
 @pytest.mark.slow
 @given(POSITIONS, POSITIONS, st.sampled_from([and_, or_, sub]))
-def test_they_combine_like_sets(one, other, operator):
-    combined = operator(ranges(one), ranges(other))
-    assert combined == ranges(operator(one, other))
-    assert {at for at in range(14) if at in combined} == operator(one, other)
+def test_ranges_combine_like_sets(left, right, operator):
+    combined = operator(ranges(left), ranges(right))
+    assert combined == ranges(operator(left, right))
+    assert {at for at in range(14) if at in combined} == operator(left, right)
 
 
 @pytest.mark.slow
 @given(MEMBERS, MEMBERS, st.integers(1, 8), st.integers(1, 5), st.integers(1, 4))
-def test_rings_differ_where_they_name_other_replicas(some, others, peer, replicas, positions):
+def test_ring_differences_are_the_ranges_of_a_peer_with_changed_replicas(
+    some, others, peer, replicas, positions
+):
     ring, other = Ring(some, replicas, positions), Ring(others, replicas, positions)
     differences = ring.differences(other, peer)
     for key in map(str, range(60)):

@@ -27,7 +27,7 @@ def replica(held: Copy | None = None) -> Replica:
 
 @pytest.mark.parametrize("held", [None, Copy(OLD, "old"), Copy(OLD, None)])
 @pytest.mark.parametrize("kind", ["create", "read", "update", "delete"])
-def test_a_request_is_answered_with_what_is_held_and_changes_nothing(
+def test_a_query_returns_the_held_copy_and_does_not_change_the_copies(
     held: Copy | None, kind: OperationKind
 ) -> None:
     subject = replica(held)
@@ -47,7 +47,7 @@ def test_a_request_is_answered_with_what_is_held_and_changes_nothing(
         (Copy(OLD, ""), {"read", "update", "delete"}),
     ],
 )
-def test_a_create_needs_the_key_to_be_absent_all_else_needs_it_there(
+def test_create_requires_an_absent_key_and_other_operations_an_existing_key(
     held: Copy | None, allowed: set[str]
 ) -> None:
     kinds: list[OperationKind] = ["create", "read", "update", "delete"]
@@ -58,7 +58,7 @@ def test_a_create_needs_the_key_to_be_absent_all_else_needs_it_there(
 # --- leases ---
 
 
-def test_the_next_writer_waits_for_the_write_of_the_one_before() -> None:
+def test_a_second_writer_waits_until_the_lease_is_released() -> None:
     subject = replica(Copy(OLD, "old"))
     assert subject.on_request(9, request("update"), 21, {}) is not None
     second = request("delete", NEWER)
@@ -70,7 +70,7 @@ def test_the_next_writer_waits_for_the_write_of_the_one_before() -> None:
     )
 
 
-def test_nobody_waits_for_ever() -> None:
+def test_a_lease_expires_after_lease_ticks() -> None:
     subject = replica(Copy(OLD, "old"))
     subject.on_request(9, request("update"), 21, {})
     assert subject.on_request(8, request("delete", NEWER), 21 + LEASE_TICKS - 1, {}) is None
@@ -84,7 +84,7 @@ def test_a_writer_is_shown_the_promise_to_a_rival_but_not_its_own() -> None:
     assert [reply and reply.promise for reply in replies] == [None, Promise(NEW), None]
 
 
-def test_a_query_that_insists_ends_the_lease_of_an_older_writer_only() -> None:
+def test_an_insisting_query_ends_the_lease_of_an_older_writer_only() -> None:
     subject, latest = replica(Copy(OLD, "old")), request("delete", (40, 4, 1))
     subject.on_request(9, request("delete"), 21, {})
     assert subject.on_request(8, replace(request("delete", NEWER), insists=True), 22, {})
@@ -95,21 +95,21 @@ def test_a_query_that_insists_ends_the_lease_of_an_older_writer_only() -> None:
     assert subject.on_request(7, latest, 23, {}) is None
 
 
-def test_who_waited_too_long_has_given_up() -> None:
+def test_a_query_waiting_longer_than_a_lease_is_dropped() -> None:
     subject = replica(Copy(OLD, "old"))
     subject.on_request(9, request("update"), 21, {})
     subject.on_request(8, request("delete", NEWER), 21, {})
     assert subject.release_lease("key", 21 + LEASE_TICKS) == []
 
 
-def test_nobody_waits_for_a_write_that_is_not_allowed_nor_does_a_read() -> None:
+def test_a_disallowed_write_takes_no_lease_and_reads_never_wait() -> None:
     subject = replica(Copy(OLD, "old"))
     subject.on_request(9, request("create"), 21, {})
     assert subject.on_request(8, request("delete", NEWER), 21, {}) is not None
     assert subject.on_request(7, request("read", (31, 4, 1)), 22, {}) is not None
 
 
-def test_who_comes_after_a_newer_writer_is_told_its_version() -> None:
+def test_a_query_after_a_newer_writer_is_preempted_with_the_newer_version() -> None:
     subject = replica()
     subject.on_request(9, request("create", NEWER), 21, {})
     assert subject.on_request(8, request("create"), 21, {}) == Reply(
@@ -117,7 +117,7 @@ def test_who_comes_after_a_newer_writer_is_told_its_version() -> None:
     )
 
 
-def test_who_asks_with_a_version_older_than_the_copy_is_told_that_of_the_copy() -> None:
+def test_a_query_older_than_the_copy_is_preempted_with_the_version_of_the_copy() -> None:
     held = Copy(NEWER, "from a clock that is ahead")
     assert replica(held).on_request(8, request("update"), 21, {}) == Reply(
         2, NEWER, held, is_preempted=True
@@ -141,13 +141,13 @@ def test_updates_share_a_lease_and_reject_only_older_tombstones() -> None:
     assert subject.rejects("key", Copy(NEW, None))
 
 
-def test_a_writer_that_cannot_finish_in_time_keeps_nobody_waiting() -> None:
+def test_a_writer_too_close_to_its_deadline_does_not_block_other_writers() -> None:
     subject = replica()
     subject.on_request(9, request("create"), 98, {})
     assert subject.on_request(8, request("create", NEWER), 98, {}) is not None
 
 
-def test_a_stale_replica_promises_if_the_coordinator_needs_it() -> None:
+def test_a_stale_replica_promises_if_the_query_has_needs_promise() -> None:
     assert (
         replica().on_request(9, replace(request("update"), needs_promise=True), 21, {}).is_promise
     )
@@ -156,14 +156,14 @@ def test_a_stale_replica_promises_if_the_coordinator_needs_it() -> None:
 @pytest.mark.parametrize(
     ("told", "is_contested"), [(Copy(NEW, "new"), False), (Copy(OLD, "old"), True), (None, True)]
 )
-def test_a_handed_promise_contests_a_copy_unless_its_writer_was_told_of_it(told, is_contested):
+def test_an_inherited_promise_contests_a_copy_unknown_to_its_writer(told, is_contested):
     subject = replica(Copy(NEW, "new"))
     subject.inherit("key", Promise(NEWER, NEWER), told)
     assert subject.is_contested("key") == is_contested
     assert subject.rejects("key", Copy(NEW, "other"))
 
 
-def test_an_answer_is_news_once() -> None:
+def test_is_first_answer_is_true_once_per_answer_until_the_record_expires() -> None:
     subject = replica()
     assert [subject.is_first_answer(7, ok) for ok in (False, False, True, True)] == [
         True,
@@ -194,14 +194,14 @@ def test_the_newest_version_wins_in_whatever_order_copies_arrive(arrivals: list[
     assert subject.copies["key"].version == max(copy.version for copy in arrivals)
 
 
-def test_the_same_copy_again_changes_nothing() -> None:
+def test_storing_the_same_or_an_older_copy_changes_nothing() -> None:
     subject = Replica()
     assert subject.store("key", Copy(OLD, "old"))
     assert not subject.store("key", Copy(OLD, "old"))
     assert not subject.store("key", Copy((5, 9, 9), "older"))
 
 
-def test_changed_names_what_was_held_before_the_first_change() -> None:
+def test_changed_records_the_version_before_the_first_change() -> None:
     subject = replica(Copy(OLD, "old"))
     subject.changed.clear()
     subject.store("key", Copy(NEW, "new"))

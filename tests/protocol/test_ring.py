@@ -14,7 +14,7 @@ KEYS = [f"key{number}" for number in range(200)]
 
 @pytest.mark.slow
 @given(members=members, replicas=replicas, nodes=virtual_nodes, key=st.text(max_size=8))
-def test_a_key_belongs_to_the_first_different_peers_at_or_clockwise_of_it(
+def test_replicas_of_a_key_are_the_first_distinct_peers_clockwise(
     members: list[int], replicas: int, nodes: int, key: str
 ) -> None:
     def way(peer: int) -> int:
@@ -28,7 +28,7 @@ def test_a_key_belongs_to_the_first_different_peers_at_or_clockwise_of_it(
 
 @pytest.mark.slow
 @given(members=members, replicas=replicas, nodes=virtual_nodes)
-def test_a_peer_knows_the_replica_sets_it_belongs_to(
+def test_replica_sets_lists_every_set_containing_the_peer(
     members: list[int], replicas: int, nodes: int
 ) -> None:
     ring = Ring(members, replicas, nodes)
@@ -44,7 +44,7 @@ def test_a_peer_knows_the_replica_sets_it_belongs_to(
 
 @pytest.mark.slow
 @given(members=members, replicas=replicas, nodes=virtual_nodes)
-def test_the_keys_of_a_peer_lie_within_its_reach(
+def test_owned_ranges_cover_exactly_the_keys_of_a_peer(
     members: list[int], replicas: int, nodes: int
 ) -> None:
     ring = Ring(members, replicas, nodes)
@@ -69,7 +69,7 @@ def test_an_empty_ring_holds_nothing() -> None:
     assert Ring([], 3).replicas("key") == ()
 
 
-def test_a_ring_that_has_forgotten_a_key_says_the_same_again() -> None:
+def test_replicas_of_a_key_are_the_same_after_cache_eviction() -> None:
     ring = Ring(range(1, 11), 3)
     before = ring.replicas("key")
     for number in range(CACHED_KEYS + 1):

@@ -60,14 +60,14 @@ def offers(*targets: int) -> list[tuple[int, StoreMessage]]:
     return [(target, Offer(((KEY, OLD.version),))) for target in sorted(targets)]
 
 
-def test_the_primary_offers_to_the_others_the_others_to_the_primary_a_stranger_to_all() -> None:
+def test_primary_offers_to_replicas_replicas_to_primary_and_non_replicas_to_all() -> None:
     assert Bench(PRIMARY).work(0) == offers(SECONDARY, TERTIARY)
     assert Bench(SECONDARY).work(0) == offers(PRIMARY)
     assert Bench(TERTIARY).work(0) == offers(PRIMARY)
     assert Bench(STRANGER).work(0) == offers(PRIMARY, SECONDARY, TERTIARY)
 
 
-def test_offers_are_repeated_until_they_are_confirmed() -> None:
+def test_offers_are_repeated_until_confirmed() -> None:
     bench = Bench(PRIMARY)
     bench.work(0)
     assert bench.work(1) == []
@@ -77,7 +77,7 @@ def test_offers_are_repeated_until_they_are_confirmed() -> None:
     assert bench.subject.is_idle
 
 
-def test_a_stranger_drops_its_copy_only_when_the_whole_set_holds_it() -> None:
+def test_a_non_replica_drops_its_copy_only_after_all_replicas_confirm() -> None:
     bench = Bench(STRANGER)
     bench.work(0)
     assert bench.confirm(PRIMARY, SECONDARY) == []
@@ -94,7 +94,7 @@ def test_a_confirmation_of_an_older_version_does_not_count() -> None:
     assert bench.confirm(PRIMARY, SECONDARY, TERTIARY, copy=NEW) == [KEY]
 
 
-def test_a_write_that_reaches_a_stranger_finds_its_way_home() -> None:
+def test_a_write_stored_by_a_non_replica_is_offered_to_all_replicas() -> None:
     bench = Bench(STRANGER, None)
     bench.replica.store("other", OLD)  # so that the survey is behind it
     bench.work(0)
@@ -114,7 +114,7 @@ def test_a_replica_never_drops_its_own_copy() -> None:
     assert bench.replica.copies[KEY] == OLD
 
 
-def test_an_offer_is_answered_with_what_is_held_and_what_is_wanted() -> None:
+def test_an_offer_is_answered_with_held_versions_and_wanted_keys() -> None:
     for copy, held, wanted in [
         (NEW, ((KEY, NEW.version),), ()),
         (OLD, ((KEY, OLD.version),), ()),
@@ -125,13 +125,13 @@ def test_an_offer_is_answered_with_what_is_held_and_what_is_wanted() -> None:
         assert bench.sent == [(PRIMARY, OfferReply(held, wanted))]
 
 
-def test_an_outdated_copy_is_wanted_anew() -> None:
+def test_an_offer_of_a_newer_version_is_answered_with_a_request() -> None:
     bench = Bench(SECONDARY, OLD)
     bench.subject.on_offer(PRIMARY, Offer(((KEY, NEW.version),)), 5, bench.send)
     assert bench.sent == [(PRIMARY, OfferReply((), (KEY,)))]
 
 
-def test_a_key_is_asked_for_once_and_again_when_it_does_not_come() -> None:
+def test_an_offered_key_is_requested_again_only_after_the_retry_interval() -> None:
     bench = Bench(PRIMARY, None)
     offer = Offer(((KEY, OLD.version),))
     bench.subject.on_offer(SECONDARY, offer, 5, bench.send)
@@ -141,7 +141,7 @@ def test_a_key_is_asked_for_once_and_again_when_it_does_not_come() -> None:
     assert [target for target, _ in bench.sent] == [SECONDARY, TERTIARY]
 
 
-def test_whoever_does_not_think_a_key_its_own_stays_silent() -> None:
+def test_a_non_replica_ignores_offers_and_transfers() -> None:
     bench = Bench(STRANGER, None)
     bench.subject.on_offer(PRIMARY, Offer(((KEY, OLD.version),)), 5, bench.send)
     transfer = Transfer(((KEY, OLD),))
@@ -150,7 +150,7 @@ def test_whoever_does_not_think_a_key_its_own_stays_silent() -> None:
     assert bench.replica.copies == {}
 
 
-def test_what_is_wanted_is_sent_as_it_is_now() -> None:
+def test_a_wanted_key_is_transferred_in_its_current_version() -> None:
     bench = Bench(PRIMARY)
     bench.work(0)
     bench.replica.store(KEY, NEW)
@@ -159,7 +159,7 @@ def test_what_is_wanted_is_sent_as_it_is_now() -> None:
     assert bench.sent == [(SECONDARY, Transfer(((KEY, NEW),)))]
 
 
-def test_a_primary_passes_on_at_once_what_it_receives() -> None:
+def test_a_primary_immediately_offers_a_received_copy_to_the_other_replica() -> None:
     bench = Bench(PRIMARY, None)
     bench.work(0)
     bench.subject.on_transfer(TERTIARY, Transfer(((KEY, OLD),)), 3, bench.send)
@@ -201,7 +201,7 @@ def test_digests_that_differ_make_both_sides_offer() -> None:
     assert [target for target, _ in secondary.work(OFFER_RETRY_TICKS)] == [PRIMARY]
 
 
-def test_a_replica_that_lost_everything_is_found_by_the_digest_of_the_others() -> None:
+def test_an_empty_replica_answers_a_differing_digest() -> None:
     secondary, primary = settled(SECONDARY, OLD), Bench(PRIMARY, None)
     digest = secondary.work(SWEEP_TICKS)[0][1]
     assert isinstance(digest, Digest)
@@ -228,7 +228,7 @@ def test_the_digest_follows_every_change() -> None:
     assert bench.work(3 * SWEEP_TICKS) == [], "nothing held, nothing to compare"
 
 
-def test_what_may_be_on_its_way_does_not_count_in_a_digest() -> None:
+def test_recently_written_copies_do_not_count_in_a_digest() -> None:
     primary, secondary = settled(PRIMARY, OLD), settled(SECONDARY, OLD)
 
     def answers(now: int) -> list[type[StoreMessage]]:
@@ -251,7 +251,7 @@ def test_sweeps_become_rare_while_nothing_changes_and_frequent_after_a_change() 
     assert [now for now in range(501, 700) if bench.work(now)] == [521, 541, 581, 661]
 
 
-def test_a_ring_of_the_same_members_is_no_new_ring() -> None:
+def test_a_new_ring_with_the_same_members_triggers_no_offers() -> None:
     bench = settled(PRIMARY, OLD)
     bench.subject.set_ring(1, Ring(RING.members, 3))
     assert bench.subject.ring is not RING
@@ -278,7 +278,7 @@ def newcomer_and_ring() -> tuple[Bench6, Ring]:
     return bench, others
 
 
-def test_a_new_replica_is_silent_about_what_it_lacks_until_all_confirm_that_nothing_is() -> None:
+def test_rules_6_new_replica_answers_for_missing_keys_only_after_all_confirm() -> None:
     bench, ring = newcomer_and_ring()
     assert bench.work(50 + UNDECIDED_TICKS - 1) == []
     for peer, digest in list(bench.work(50 + UNDECIDED_TICKS)):
@@ -290,7 +290,7 @@ def test_a_new_replica_is_silent_about_what_it_lacks_until_all_confirm_that_noth
     assert bench.subject.can_answer(KEY, ring.replicas(KEY))
 
 
-def test_a_digest_from_before_it_was_a_replica_confirms_nothing() -> None:
+def test_rules_6_digest_from_before_the_ring_change_confirms_nothing() -> None:
     bench, ring = newcomer_and_ring()
     for replicas in ring.replica_sets(ring.replicas(KEY)[2]):
         for peer in replicas:
@@ -298,7 +298,7 @@ def test_a_digest_from_before_it_was_a_replica_confirms_nothing() -> None:
     assert not bench.subject.can_answer(KEY, ring.replicas(KEY))
 
 
-def test_it_waits_as_long_as_one_does_not_confirm_and_asks_again() -> None:
+def test_rules_6_new_replica_resends_digests_until_confirmed() -> None:
     bench, ring = newcomer_and_ring()
     asked = list(bench.work(90))
     peer, digest = asked[0]
@@ -309,19 +309,19 @@ def test_it_waits_as_long_as_one_does_not_confirm_and_asks_again() -> None:
     assert [target for target, _ in bench.work(90 + OFFER_RETRY_TICKS)] == [p for p, _ in asked]
 
 
-def test_who_was_alone_since_it_came_has_nothing_confirmed() -> None:
+def test_rules_6_late_peer_from_a_ring_of_its_own_cannot_answer_for_a_missing_key() -> None:
     bench = Bench6(TERTIARY, None, Ring([TERTIARY], 3), is_late=True)
     bench.subject.set_ring(50, RING)
     assert not bench.subject.can_answer(KEY, RING.replicas(KEY))
 
 
-def test_what_has_come_is_told_at_once() -> None:
+def test_rules_6_new_replica_answers_immediately_for_a_stored_key() -> None:
     bench, ring = newcomer_and_ring()
     bench.replica.store(KEY, OLD)
     assert bench.subject.can_answer(KEY, ring.replicas(KEY))
 
 
-def test_who_is_to_confirm_says_so_if_nothing_is_missing() -> None:
+def test_rules_6_matching_digest_is_answered_only_if_confirmation_is_requested() -> None:
     bench = Bench6(SECONDARY)
     value = bench.subject._digest(RING, RING.replicas(KEY), 40)
     digest = Digest(RING.replicas(KEY), value, 40)
@@ -331,14 +331,14 @@ def test_who_is_to_confirm_says_so_if_nothing_is_missing() -> None:
     assert bench.sent == [(TERTIARY, digest)]
 
 
-def test_who_was_a_replica_before_lacks_nothing() -> None:
+def test_rules_6_existing_replica_still_answers_after_a_ring_change() -> None:
     others = Ring(set(range(1, 8)) - {PRIMARY}, 3)
     bench = Bench6(TERTIARY, None)
     bench.subject.set_ring(50, others)
     assert bench.subject.can_answer(KEY, others.replicas(KEY))
 
 
-def test_a_ring_that_comes_and_goes_leaves_gaps() -> None:
+def test_rules_6_peer_briefly_outside_the_replica_set_cannot_answer_for_a_missing_key() -> None:
     others = Ring({*range(1, 8)} - {PRIMARY}, 3)
     newcomer = others.replicas(KEY)[2]
     bench = Bench6(newcomer, None, others)

@@ -22,11 +22,15 @@ DISTURBANCES = [
 
 
 def points(*sections):
-    return [(one.id, one.points, one.max, one.passed) for part in sections for one in part.checks]
+    return [
+        (check.id, check.points, check.max, check.passed)
+        for part in sections
+        for check in part.checks
+    ]
 
 
 @pytest.mark.parametrize(("line", "lost"), DISTURBANCES)
-def test_counting_gives_the_points_of_the_log(monkeypatch, line, lost):
+def test_grading_by_counting_gives_the_same_points_as_grading_the_log(monkeypatch, line, lost):
     monkeypatch.setattr(engine_module, "MAX_MEMBERSHIP_PEERS", 12)
     monkeypatch.setattr(engine_module, "GRADED_PEERS", 12)
     monkeypatch.setattr("ringscope.course.run_verdict.GRADED_PEERS", 12)
@@ -38,8 +42,8 @@ def test_counting_gives_the_points_of_the_log(monkeypatch, line, lost):
         engine.finish()
         counted = engine.grade(180, injected=False).mp1
         assert points(counted) == points(*grade_run(inputs.scenario, log.lines))
-        assert not any(one.evidence for one in counted.checks)
-        assert {one.passed for one in engine.grade(179, injected=False).mp1.checks} == {None}
-        failed |= {one.id.partition(".")[2] for one in counted.checks if not one.passed}
+        assert not any(check.evidence for check in counted.checks)
+        assert {check.passed for check in engine.grade(179, injected=False).mp1.checks} == {None}
+        failed |= {check.id.partition(".")[2] for check in counted.checks if not check.passed}
     assert failed >= lost
     assert bool(failed) == bool(lost)

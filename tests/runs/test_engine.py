@@ -16,7 +16,7 @@ from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run import run
 
 
-def test_the_rules_are_evaluated_only_when_the_log_has_grown(monkeypatch: pytest.MonkeyPatch):
+def test_grading_rules_are_evaluated_only_when_the_log_has_grown(monkeypatch: pytest.MonkeyPatch):
     scenario, log = rs.load("delete", keys=4, ticks=180), DebugLog(store=True)
     run(scenario, 1, [log], trace=False)
     monkeypatch.setattr(run_engine, "evaluate_rules", Mock(wraps=run_engine.evaluate_rules))
@@ -25,7 +25,7 @@ def test_the_rules_are_evaluated_only_when_the_log_has_grown(monkeypatch: pytest
     def check(tick):
         grade = engine.grade(tick, injected=False)
         so_far = [line for line in log.lines if line.tick < tick]
-        checks = [replace(one, expected_failures=()) for one in grade.mp2.checks]
+        checks = [replace(result, expected_failures=()) for result in grade.mp2.checks]
         assert (grade.mp1, Section.of(checks)) == grade_run(scenario, so_far, tick)
 
     for tick in range(1, 180):
@@ -40,15 +40,15 @@ def failures_expected(name, *lines, tick=None):
     """The operations that each check expects to fail, as kind, key, start and outcome."""
     engine = RunEngine(RunInputs(name, rs.load(name, keys=4, ticks=300).text, 1, lines), "run")
     engine.finish()
-    operations = {one.transaction: one for one in engine.history().operations}
+    operations = {op.transaction: op for op in engine.history().operations}
     return {
-        check.id: [(one.started, one.outcome) for one in map(operations.get, expected)]
+        check.id: [(op.started, op.outcome) for op in map(operations.get, expected)]
         for check in engine.grade(tick or 300, bool(lines)).mp2.checks
         if (expected := check.expected_failures)
     }
 
 
-def test_a_check_names_the_transactions_that_it_expects_to_fail():
+def test_a_check_lists_the_transactions_expected_to_fail():
     assert failures_expected("read") == {
         "read.3.1": [(225, "timeout")],
         "read.5": [(285, "failure")],
@@ -58,7 +58,7 @@ def test_a_check_names_the_transactions_that_it_expects_to_fail():
     assert failures_expected("read", tick=225) == {}
 
 
-def test_an_injected_read_that_becomes_the_third_is_not_expected_to_fail():
+def test_an_injected_third_read_is_not_expected_to_fail():
     assert failures_expected("read", "AT 180 READ other", tick=200) == {}
 
 
@@ -68,10 +68,12 @@ def test_a_large_group_gets_the_grade_of_its_whole_log(name):
     engine = RunEngine(RunInputs(name, scenario.text, 1), "run")
     engine.finish()
     early, last = (engine.grade(tick, injected=False) for tick in (160, 300))
-    assert {one.passed for one in (*early.mp1.checks, *early.mp2.checks)} == {None}
+    assert {check.passed for check in (*early.mp1.checks, *early.mp2.checks)} == {None}
     report = grade_seed([scenario], 1)
     assert last.mp1 == report.mp1
-    assert [replace(one, expected_failures=()) for one in last.mp2.checks] == [*report.mp2.checks]
+    assert [replace(check, expected_failures=()) for check in last.mp2.checks] == [
+        *report.mp2.checks
+    ]
 
 
 @pytest.mark.parametrize(
@@ -90,7 +92,7 @@ def test_a_second_crash_is_not_blamed_on_the_protocol(lines, fits, did_right):
     assert ("did right" in completeness.reason) == did_right
 
 
-def test_the_grade_names_what_a_run_has_still_to_put_to_the_test():
+def test_the_grade_lists_properties_not_yet_exercised():
     text = "MAX_NNB: 4\nTICKS: 50\nAT 20 CREATE a b\nAT 30 READ a\n"
     engine = RunEngine(RunInputs("x", text, 1), "run")
     engine.finish()

@@ -21,19 +21,19 @@ TEXT = "MAX_NNB: 6\nAT 10 CREATE a b\nAT 20 PAUSE 2 UNTIL 25\n"
         ("READ a VIA 4", "READ", (4,), "sent READ a VIA 4", "", False),
     ],
 )
-def test_an_injected_action_is_sent_in_parts(text, verb, peers, words, deed, is_fault):
-    [one] = run_info(RunInputs("x", TEXT, 1, (f"AT 30 {text}",)), "run", 31, "paused").injected
-    assert (one.tick, one.verb, one.peers, one.text) == (30, verb, peers, text)
-    assert (one.words, one.deed, one.is_fault) == (words, deed, is_fault)
+def test_run_info_splits_an_injected_action_into_fields(text, verb, peers, words, deed, is_fault):
+    [action] = run_info(RunInputs("x", TEXT, 1, (f"AT 30 {text}",)), "run", 31, "paused").injected
+    assert (action.tick, action.verb, action.peers, action.text) == (30, verb, peers, text)
+    assert (action.words, action.deed, action.is_fault) == (words, deed, is_fault)
 
 
-def test_each_shipped_fault_has_words_of_its_own_for_who_injects_it():
-    faults = [one for one in VERBS.values() if issubclass(one, Fault)]
+def test_each_shipped_fault_has_a_description_for_injection():
+    faults = [cls for cls in VERBS.values() if issubclass(cls, Fault)]
     assert len(faults) > 20
-    assert [one for one in faults if not one.deed] == []
+    assert [cls for cls in faults if not cls.deed] == []
 
 
-def test_the_faults_of_the_scenario_are_sent_with_its_text_only():
+def test_run_info_includes_scenario_faults_only_together_with_the_text():
     inputs = RunInputs("x", TEXT, 1)
     [pause] = run_info(inputs, "run", 0, "paused").faults
     assert (pause.tick, pause.verb, pause.peers, pause.until) == (20, "PAUSE", (2,), 25)
@@ -48,14 +48,14 @@ def test_the_faults_of_the_scenario_are_sent_with_its_text_only():
         ("AT 9 READ a\nAT 9 READ b\nAT 9 READ b", "b"),
     ],
 )
-def test_the_tested_key_is_the_one_that_the_scenario_uses_most(lines, key):
+def test_the_tested_key_is_the_most_used_key_of_the_scenario(lines, key):
     assert run_info(RunInputs("x", f"MAX_NNB: 6\n{lines}", 1), "run", 0, "paused").tested_key == key
 
 
-def test_the_key_of_the_courses_test_is_known_before_it_is_used():
+def test_the_tested_key_of_a_course_scenario_is_known_before_the_run():
     assert RunInputs("read", "MAX_NNB: 10\nCRUD_TEST: READ", 425).tested_key == "banut"
 
 
 @pytest.mark.parametrize(("node", "can"), [("store", True), ("swim", True), ("counter", False)])
-def test_a_node_can_be_graded_if_the_course_has_a_scenario_for_it(node, can):
+def test_only_nodes_with_a_course_scenario_can_be_graded(node, can):
     assert _node_info(rs.load(node)).can_be_graded == can

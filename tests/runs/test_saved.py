@@ -72,7 +72,7 @@ def unpack(saved: SavedRun) -> list[dict[str, Any]]:
 
 
 @pytest.mark.slow
-def test_it_has_every_snapshot_and_every_grade_of_the_run() -> None:
+def test_a_saved_run_has_every_snapshot_and_every_grade() -> None:
     inputs = inputs_of()
     saved = save(inputs, 120)
     snapshots = unpack(saved)
@@ -91,7 +91,7 @@ def test_it_has_every_snapshot_and_every_grade_of_the_run() -> None:
 
 
 @pytest.mark.slow
-def test_it_has_every_message_and_an_explanation_of_every_operation(
+def test_a_saved_run_has_all_messages_and_explanations_up_to_its_limits(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     inputs = inputs_of(f"{EVENTFUL}AT 100 READ nothing\n")
@@ -101,39 +101,41 @@ def test_it_has_every_message_and_an_explanation_of_every_operation(
     assert saved.messages.total == len(saved.messages.ids) == sum(series.sent)
     assert saved.plots["traffic"]["data"][0]["y"] == list(series.sent)
     rerun = inputs.rerun(120)
-    assert {query: replace(one, other_run="") for query, one in saved.why.items()} == {
-        f"operation={one.transaction}": WhyOperation(one.transaction).answer(rerun)
-        for one in saved.history.operations
+    assert {query: replace(why, other_run="") for query, why in saved.why.items()} == {
+        f"operation={op.transaction}": WhyOperation(op.transaction).answer(rerun)
+        for op in saved.history.operations
     } | {"violated=accuracy": WhyProperty("accuracy").answer(rerun)}
     monkeypatch.setattr(saved_run, "MAX_SAVED_MESSAGES", 10)
     monkeypatch.setattr(saved_run, "MAX_EXPLAINED", 1)
     less = save(inputs, 120)
     assert less.messages is None
-    [answer] = (one for query, one in less.why.items() if query.startswith("operation="))
+    [answer] = (why for query, why in less.why.items() if query.startswith("operation="))
     assert "(read nothing" in answer.question, "the failed one is explained first"
 
 
-def test_it_has_the_run_without_the_cause_at_the_ticks_of_the_steps(monkeypatch) -> None:
+def test_a_saved_run_includes_the_run_without_the_cause_at_the_explained_ticks(monkeypatch) -> None:
     text = "MAX_NNB: 3\nTICKS: 60\nAT 20 CREATE a one\nAT 32 READ a VIA 1\n"
     inputs = RunInputs("x", text, 1, ("AT 30 FAIL 2", "AT 30 FAIL 3"))
     saved = save(inputs, 60)
     answer = saved.why["operation=2"]
     other = saved.other_runs[answer.other_run]
-    assert [one.outcome for one in other.history.operations] == ["success", "success"]
-    assert {one["tick"] - 1 for one in other.pictures[1:]} >= {one.tick for one in answer.steps}
+    assert [op.outcome for op in other.history.operations] == ["success", "success"]
+    assert {picture["tick"] - 1 for picture in other.pictures[1:]} >= {
+        step.tick for step in answer.steps
+    }
     assert len(other.pictures) < 10
     monkeypatch.setattr(saved_run, "MAX_OTHER_RUNS", 0)
     assert save(inputs, 60).why["operation=2"].other_run == ""
 
 
-def test_it_ends_at_the_live_tick() -> None:
+def test_a_saved_run_ends_at_the_live_tick() -> None:
     saved = save(inputs_of(), 60)
     assert len(saved.pictures) == 61
     assert saved.info.tick == 60
     assert all(operation.started < 60 for operation in saved.history.operations)
 
 
-def test_only_changes_are_stored() -> None:
+def test_snapshot_difference_contains_only_the_changes() -> None:
     before = inputs_of().cluster().snapshot()
     assert difference(before, before) == {}
     changed = msgspec.structs.replace(before.peers[1], copies=99)
@@ -143,13 +145,13 @@ def test_only_changes_are_stored() -> None:
 
 
 @pytest.mark.parametrize(("peers", "ticks"), [(65, 10), (64, 600), (10, 30_000)])
-def test_a_run_that_is_too_large_is_refused_with_an_alternative(peers: int, ticks: int) -> None:
+def test_a_too_large_run_is_refused_with_an_alternative(peers: int, ticks: int) -> None:
     with pytest.raises(ExportTooLargeError, match=r"keep its \.conf or its events\.jsonl instead"):
         check_size(peers, ticks)
 
 
 @pytest.mark.parametrize(("peers", "ticks"), [(64, 400), (10, 700), (1, 100_000)])
-def test_usual_runs_fit(peers: int, ticks: int) -> None:
+def test_usual_runs_pass_the_size_check(peers: int, ticks: int) -> None:
     check_size(peers, ticks)
 
 
@@ -191,10 +193,10 @@ def static(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def test_the_run_is_in_the_file(static: Path) -> None:
+def test_a_saved_page_embeds_the_compressed_run(static: Path) -> None:
     saved = save(inputs_of(), 60)
     page = Reader(saved_page(saved, static))
-    [(_, packed)] = [one for one in page.named("script") if one[0].get("id") == "run"]
+    [(_, packed)] = [script for script in page.named("script") if script[0].get("id") == "run"]
     found: dict[str, Any] = json.loads(zlib.decompress(b64decode(packed)))
     assert found["info"]["name"] == "eventful"
     assert len(found["pictures"]) == 61
@@ -225,7 +227,7 @@ def test_the_same_run_gives_the_same_file(static: Path) -> None:
     assert saved_page(save(inputs_of(), 60), static) == saved_page(save(inputs_of(), 60), static)
 
 
-def test_without_a_built_page_there_is_a_hint(tmp_path: Path) -> None:
+def test_saving_without_a_built_frontend_suggests_make_setup(tmp_path: Path) -> None:
     with pytest.raises(SaveError, match="build it with `make setup`"):
         saved_page(save(inputs_of(), 2), tmp_path)
 
@@ -233,6 +235,6 @@ def test_without_a_built_page_there_is_a_hint(tmp_path: Path) -> None:
 def test_a_scenario_becomes_a_page_without_a_server(static: Path) -> None:
     scenario = parse_scenario("MAX_NNB: 3\nTICKS: 30\n", "small")
     page = Reader(whole_page(RunInputs.of(scenario, 5), static))
-    [(_, packed)] = [one for one in page.named("script") if one[0].get("id") == "run"]
+    [(_, packed)] = [script for script in page.named("script") if script[0].get("id") == "run"]
     info = json.loads(zlib.decompress(b64decode(packed)))["info"]
     assert (info["name"], info["seed"], info["tick"], info["state"]) == ("small", 5, 30, "finished")

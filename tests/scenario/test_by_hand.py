@@ -20,11 +20,11 @@ def refusal(line: str, tick: int, timeline: str = "", *done: Action) -> str:
     return str(caught.value)
 
 
-def test_a_line_gets_the_tick_in_which_it_is_done() -> None:
+def test_an_injected_line_gets_the_current_tick() -> None:
     assert act("fail 3", 100) == Fail(100, 3)
 
 
-def test_what_went_before_counts_wherever_it_was_said() -> None:
+def test_an_injected_action_is_checked_against_earlier_scenario_and_injected_actions() -> None:
     assert "failed at tick 50 (line 3)" in refusal("FAIL 3", 100, "AT 50 FAIL 3")
     assert "failed at tick 50 (by hand)" in refusal("FAIL 3", 100, "", Fail(50, 3))
     assert "left and did not fail; write AT 100 JOIN 3" in refusal(
@@ -36,7 +36,7 @@ def test_what_went_before_counts_wherever_it_was_said() -> None:
     )
 
 
-def test_newcomers_are_known_once_they_are_there() -> None:
+def test_a_new_peer_can_be_named_only_after_its_join() -> None:
     timeline = "AT 100 JOIN 11"
     assert "a peer from 1 to 10" in refusal("FAIL 11", 99, timeline)
     assert act("FAIL 11", 101, timeline) == Fail(101, 11)
@@ -58,13 +58,13 @@ def test_newcomers_are_known_once_they_are_there() -> None:
         ("HEAL", "AT 90 PAUSE 3\nAT 200 RESUME 3"),
     ],
 )
-def test_it_may_overtake_what_the_scenario_does_later(line: str, later: str) -> None:
+def test_an_injected_action_may_conflict_with_later_scenario_lines(line: str, later: str) -> None:
     """A crash is possible even if the scenario wants to ask that peer afterwards."""
     action = act(line, 100, later)
     written = parse_scenario(f"{HEAD}{later}\n{action}\n", "mine")
     assert action in written.timeline
 
 
-def test_what_stands_above_answers_for_itself_all_the_same() -> None:
+def test_an_appended_action_does_not_hide_a_conflict_between_earlier_lines() -> None:
     with pytest.raises(ScenarioError, match="line 4: peer 4 failed at tick 90"):
         parse_scenario(HEAD + "AT 90 FAIL 4\nAT 200 READ k VIA 4\nAT 100 FAIL 3\n", "mine")

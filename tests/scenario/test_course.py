@@ -20,7 +20,7 @@ def lines(scenario: Scenario) -> list[str]:
     return [str(action) for action in course_timeline(scenario, seed=1)]
 
 
-def test_four_peers_start_per_tick_unless_told() -> None:
+def test_four_peers_start_per_tick_by_default() -> None:
     usual, three = scenario_of(10), scenario_of(10, starts_per_tick=3)
     assert [usual.start_tick(peer) for peer in (1, 4, 5, 10)] == [0, 0, 1, 2]
     assert [three.start_tick(peer) for peer in (1, 3, 4, 10)] == [0, 0, 1, 3]
@@ -39,17 +39,17 @@ def test_keys_are_distinct_sorted_and_safe_for_the_course_s_grader() -> None:
 
 
 @pytest.mark.slow
-def test_there_are_words_for_a_million_keys() -> None:
+def test_a_million_test_keys_can_be_generated() -> None:
     assert len(pairs_of(scenario_of(10, crud_test="CREATE", keys=1_000_000), seed=3)) == 1_000_000
 
 
-def test_creates_only() -> None:
+def test_create_test_has_only_100_creates_at_tick_100() -> None:
     actions = course_timeline(scenario_of(10, crud_test="CREATE"), seed=1)
     assert [type(action) for action in actions] == [Create] * 100
     assert {action.tick for action in actions} == {100}
 
 
-def test_deletes_spare_the_first_key_and_end_with_one_that_does_not_exist() -> None:
+def test_delete_test_skips_the_first_key_and_ends_with_an_invalid_key() -> None:
     scenario = scenario_of(10, crud_test="DELETE")
     pairs = pairs_of(scenario, seed=1)
     deletes = lines(scenario)[100:]
@@ -61,7 +61,7 @@ def test_deletes_spare_the_first_key_and_end_with_one_that_does_not_exist() -> N
     ("test", "index", "value", "invalid"),
     [("READ", 0, None, ""), ("UPDATE", 1, "newValue", " invalidValue")],
 )
-def test_one_key_is_tried_while_its_replicas_crash(
+def test_read_and_update_tests_repeat_the_operation_while_replicas_crash(
     test: str, index: int, value: str | None, invalid: str
 ) -> None:
     scenario = scenario_of(10, crud_test=test)
@@ -80,7 +80,7 @@ def test_one_key_is_tried_while_its_replicas_crash(
     ]
 
 
-def test_failures_and_loss_of_the_membership_scenarios() -> None:
+def test_membership_scenarios_schedule_their_failures_and_message_loss() -> None:
     single = scenario_of(10, single_failure=True)
     lossy = scenario_of(10, single_failure=False, drop_messages=True, drop_probability=0.1)
     assert lines(single) == ["AT 100 FAIL RANDOM"]
@@ -109,5 +109,5 @@ def test_large_groups_are_given_time_to_settle(peers: int, starts: int, expected
 
 
 @pytest.mark.parametrize("test", ["CREATE", "READ", "UPDATE", "DELETE"])
-def test_one_key_is_no_trouble(test: str) -> None:
+def test_every_crud_test_has_a_timeline_with_a_single_key(test: str) -> None:
     assert lines(scenario_of(10, crud_test=test, keys=1))

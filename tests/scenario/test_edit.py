@@ -24,7 +24,7 @@ ODD = [
 
 
 @pytest.mark.parametrize("text", ODD)
-def test_whatever_the_text_looks_like_it_is_the_same_run(text: str) -> None:
+def test_run_to_conf_preserves_the_run_id_for_unusually_formatted_text(text: str) -> None:
     actions = [Update(40, "a # b", 'say "SEED: 1"', 4), Fail(50, 4)]
     before = parse_scenario(text, "odd")
     after = parse_scenario(
@@ -35,17 +35,17 @@ def test_whatever_the_text_looks_like_it_is_the_same_run(text: str) -> None:
 
 
 @pytest.mark.parametrize("text", ODD)
-def test_doing_it_again_changes_nothing(text: str) -> None:
+def test_run_to_conf_is_idempotent(text: str) -> None:
     once = run_to_conf(text, 77, 6, ["AT 50 FAIL 4"])
     assert run_to_conf(once, 77, 6) == once
 
 
-def test_a_scenario_that_says_its_seed_and_rules_stays_as_it_is() -> None:
+def test_run_to_conf_keeps_a_text_with_matching_seed_and_rules_unchanged() -> None:
     text = "# mine\nSEED: 9\nMAX_NNB: 10\nRULES: 6\n"
     assert run_to_conf(text, 9, 6) == text
 
 
-def test_only_seed_and_rules_change_and_the_lines_come_last_in_order() -> None:
+def test_run_to_conf_sets_seed_and_rules_and_appends_injected_lines_in_order() -> None:
     text = "SEED: 9  # lucky\nMAX_NNB: 10\nAT 60 HEAL"
     assert run_to_conf(text, 10, 6, ["AT 50 FAIL 4", "AT 50 FAIL 3"]) == (
         "SEED: 10  # lucky\nMAX_NNB: 10\nAT 60 HEAL\nRULES: 6\n"
@@ -53,6 +53,6 @@ def test_only_seed_and_rules_change_and_the_lines_come_last_in_order() -> None:
     )
 
 
-def test_lines_by_hand_of_a_saved_run_join_those_before() -> None:
+def test_run_to_conf_appends_new_injected_lines_to_the_existing_section() -> None:
     saved = run_to_conf("MAX_NNB: 10\n", 1, 6, ["AT 50 FAIL 4"])
     assert run_to_conf(saved, 1, 6, ["AT 60 FAIL 5"]) == saved + "AT 60 FAIL 5\n"

@@ -27,18 +27,20 @@ def notes(lines: str, node: str = "") -> tuple[str, ...]:
 @pytest.mark.parametrize("word", ["ALL", "one", "Quorum", "LOCAL_QUORUM", "R=1", "(all)"])
 @pytest.mark.parametrize(("verb", "setting"), [("READ", "READ_QUORUM"), ("DELETE", "WRITE_QUORUM")])
 @pytest.mark.parametrize("key", ["tea", "never-created"])
-def test_a_level_after_a_key_is_named_with_the_setting(word, verb, setting, key):
+def test_a_consistency_level_after_a_key_gets_a_note_naming_the_quorum_setting(
+    word, verb, setting, key
+):
     [note] = notes(f"AT 40 {verb} {key} {word} VIA 2; AT 50 {verb} {key} {word}")
     assert note.startswith(f"line 4: '{word}' after the key")
     assert setting in note
 
 
-def test_a_node_is_not_sent_to_a_setting_that_it_never_reads():
+def test_the_note_on_a_consistency_level_refers_to_the_code_of_a_custom_node():
     [note] = notes("AT 40 READ tea ALL", "store")
     assert "the code of store decides" in note
 
 
-def test_a_level_after_a_value_is_refused_and_as_a_value_it_is_one():
+def test_a_consistency_level_is_refused_after_a_value_but_accepted_as_a_value():
     with pytest.raises(ScenarioError, match="complete before 'ALL'"):
         notes("AT 40 UPDATE tea cold ALL")
     assert notes("AT 40 UPDATE tea ALL") == ()
@@ -48,26 +50,26 @@ def test_a_level_after_a_value_is_refused_and_as_a_value_it_is_one():
     ("line", "said"),
     [("READ tea hot", "only logged"), ("READ tea @3", "VIA 3"), ("READ green tea", "with blanks")],
 )
-def test_any_other_word_after_a_key_gets_one_note(line, said):
+def test_an_extra_word_after_a_key_gets_a_single_note(line, said):
     [note] = notes(f"AT 40 {line}")
     assert said in note
 
 
-def test_a_note_on_the_spelling_hides_none_on_a_word():
+def test_spelling_notes_do_not_hide_the_note_on_an_ignored_word():
     assert "READ_QUORUM" in notes("AT 40 READ tea, ALL; " + "AT 41 UPDATE tea = a; " * 30)[-1]
 
 
 @pytest.mark.parametrize(("node", "is_noted"), [("gossip", True), ("raft", False), ("", False)])
-def test_keep_is_named_if_the_peers_have_no_disk(node, is_noted):
+def test_restart_keep_gets_a_note_if_the_peers_have_no_disk(node, is_noted):
     twice = "AT 40 FAIL 2; AT 41 RESTART 2 KEEP; AT 42 FAIL 2; AT 43 RESTART 2 KEEP"
-    assert ["KEEP keeps nothing" in one for one in notes(twice, node)] == [True] * is_noted
+    assert ["KEEP keeps nothing" in note for note in notes(twice, node)] == [True] * is_noted
 
 
-def test_more_replicas_than_a_key_has_are_named():
+def test_failing_more_replicas_than_a_key_has_gets_a_note():
     assert [len(notes(f"AT 40 FAIL REPLICAS {count} tea")) for count in (3, 4)] == [0, 1]
 
 
-def test_an_operation_without_a_handler_is_named_once():
+def test_an_operation_without_a_handler_gets_a_single_note():
     run = rs.run("MAX_NNB: 5\nTICKS: 40\nAT 20 READ a\nAT 30 READ b", node="gossip")
     assert run.scenario.notes == ("line 3: gossip has no handler read, so no READ takes place",)
     assert "never began" not in repr(run)
@@ -91,7 +93,7 @@ def test_an_operation_without_a_handler_is_named_once():
         ("REPLICAS: 5; READ_QUORUM: 3", "raft", "sets REPLICAS, which raft never reads"),
     ],
 )
-def test_a_setting_that_is_not_read_is_named(lines, node, said):
+def test_an_unread_setting_gets_a_note(lines, node, said):
     [note] = notes(lines, node)
     assert said in note
 
@@ -113,7 +115,7 @@ class Careful(rs.Node):
         ({"t_cleanup": 60}, []),  # the manual's way to give it more time
     ],
 )
-def test_defaults_and_what_steers_the_verdict_get_no_note(values, said):
+def test_default_values_and_settings_affecting_the_verdict_get_no_note(values, said):
     assert [*rs.load("MAX_NNB: 5\n", node=Careful, **values).notes] == said
 
 
@@ -121,8 +123,11 @@ def test_defaults_and_what_steers_the_verdict_get_no_note(values, said):
 
 
 @pytest.mark.slow
-def test_nothing_that_is_shipped_has_an_idle_word():
-    paths = [*shipped().values(), *(one for one in NODES_DIR.rglob("*.py") if "@" not in one.name)]
+def test_no_shipped_scenario_or_node_has_an_ignored_word():
+    paths = [
+        *shipped().values(),
+        *(path for path in NODES_DIR.rglob("*.py") if "@" not in path.name),
+    ]
     for scenario in map(load_run, paths):
         assert parse_scenario(RunInputs.of(scenario).conf, "exported").idle_words == (), (
             scenario.name
@@ -139,9 +144,9 @@ def test_the_files_of_the_course_get_no_note_with_any_node(name, node):
 @pytest.mark.parametrize(
     ("name", "line"), [("read", "AT 285 FAIL BYSTANDER"), ("msgdropsinglefailure", "AT 51 DROP")]
 )
-def test_a_test_of_the_course_that_is_spelled_out_gets_no_note(name, line):
+def test_a_course_test_expanded_into_timeline_lines_has_no_ignored_word(name, line):
     scenario = load_scenario(shipped()[name]).with_(keys=5)
-    lines = [one for one in map(str, course_timeline(scenario, 425)) if one.startswith(line)]
+    lines = [text for text in map(str, course_timeline(scenario, 425)) if text.startswith(line)]
     conf = conf_without(RunInputs.of(scenario), lines)
     assert parse_scenario(conf, name).idle_words == ()
 
@@ -168,15 +173,15 @@ def test_each_command_prints_a_note_once(command, tmp_path, monkeypatch, caplog)
     assert (result.stderr + caplog.text).count("mine sets FANOUT, which swim never reads") == 1
 
 
-def test_the_library_notes_values_and_lines_that_it_is_given(caplog):
+def test_load_logs_notes_only_for_newly_given_settings_and_lines(caplog):
     scenario = rs.load(TEA, "AT 40 READ tea ALL", keys=5)
-    assert [one.split()[3] for one in caplog.messages] == ["which", "'ALL'"]
+    assert [message.split()[3] for message in caplog.messages] == ["which", "'ALL'"]
     caplog.clear()
     rs.load(scenario, seed=2)
     assert caplog.messages == []
 
 
-def test_a_sweep_notes_what_it_varies_in_vain_before_any_run(caplog):
+def test_a_sweep_warns_about_an_unread_varied_setting_before_any_run(caplog):
     class Stopping(rs.Measure):
         def on_event(self, event):
             raise InterruptedError

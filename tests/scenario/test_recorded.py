@@ -20,7 +20,7 @@ def recording(tmp_path: Path) -> Path:
 
 
 @pytest.mark.parametrize("mark", ["", "\ufeff"])
-def test_a_recording_is_the_scenario_of_its_run(recording: Path, mark: str) -> None:
+def test_a_recording_loads_as_the_scenario_of_its_run(recording: Path, mark: str) -> None:
     recording.write_text(mark + recording.read_text("utf-8"), "utf-8")
     assert load_run(recording).text == f"{SMALL}SEED: 4\n"
 
@@ -35,7 +35,7 @@ def test_a_recording_is_the_scenario_of_its_run(recording: Path, mark: str) -> N
         (lambda first: {"event": "TickEnded"}, "no complete recording: it must begin with"),
     ],
 )
-def test_what_cannot_be_played_again_is_refused(recording: Path, change, complaint) -> None:
+def test_an_incomplete_or_too_new_recording_is_refused(recording: Path, change, complaint) -> None:
     first, *rest = recording.read_text("utf-8").split("\n")
     changed = json.dumps(change(json.loads(first)), separators=(",", ":"))
     recording.write_text("\n".join([changed, *rest]), "utf-8")
@@ -43,7 +43,7 @@ def test_what_cannot_be_played_again_is_refused(recording: Path, change, complai
         load_run(recording)
 
 
-def test_the_name_in_a_recording_is_no_path(recording: Path) -> None:
+def test_the_name_in_a_recording_is_stripped_of_its_path(recording: Path) -> None:
     text = recording.read_text("utf-8").replace('"name":"scenario"', '"name":"../my run"')
     recording.write_text(text, "utf-8")
     assert load_run(recording).name == "my run"

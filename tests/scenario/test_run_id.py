@@ -26,7 +26,7 @@ def scenario(text: str = TEXT, name: str = "mine") -> Scenario:
         TEXT.replace(" v", ' "v"'),
     ],
 )
-def test_how_it_is_written_makes_no_difference(text: str) -> None:
+def test_run_id_ignores_formatting_comments_and_explicit_defaults(text: str) -> None:
     assert run_id(scenario(text, "other"), 1) == run_id(scenario(), 1)
 
 
@@ -42,27 +42,29 @@ def test_how_it_is_written_makes_no_difference(text: str) -> None:
         TEXT + "AT 20 CREATE m v\n",
     ],
 )
-def test_what_it_says_does(text: str) -> None:
+def test_run_id_depends_on_settings_and_timeline(text: str) -> None:
     assert run_id(scenario(text), 1) != run_id(scenario(), 1)
 
 
-def test_so_does_the_seed() -> None:
+def test_run_id_depends_on_the_seed() -> None:
     assert run_id(scenario(), 1) != run_id(scenario(), 2)
 
 
-def test_whether_an_action_was_clicked_or_written_makes_none() -> None:
+def test_run_id_is_the_same_for_injected_and_written_actions() -> None:
     clicked = run_id(scenario(), 1, [Fail(20, 5), Heal(60)])
     assert clicked == run_id(scenario(TEXT + "AT 60 HEAL\nAT 20 FAIL 5\n"), 1)
     assert clicked != run_id(scenario(), 1)
 
 
-def test_the_order_within_a_tick_does() -> None:
+def test_run_id_depends_on_the_order_of_actions_within_a_tick() -> None:
     """The operations of a tick get their transactions in that order."""
     first, second = Create(30, "a", "1"), Create(30, "b", "2")
     assert run_id(scenario(), 1, [first, second]) != run_id(scenario(), 1, [second, first])
 
 
-def test_it_depends_on_the_rules_and_not_on_the_version(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_run_id_depends_on_the_rules_and_not_on_the_version(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     before = run_id(scenario(), 1)
     assert run_id(parse_scenario(TEXT, "test", rules=6), 1) != before
     monkeypatch.setattr("ringscope.__version__", "9.9.9")
@@ -70,7 +72,7 @@ def test_it_depends_on_the_rules_and_not_on_the_version(monkeypatch: pytest.Monk
     assert run_id(scenario(f"{TEXT}RULES: {NEWEST_RULES}\n"), 1) == before
 
 
-def test_it_is_short_and_the_same_everywhere() -> None:
+def test_run_id_is_sixteen_hexadecimal_digits() -> None:
     """Sixteen digits, from a hash that no process salts."""
     identity = run_id(scenario(), 1)
     assert len(identity) == 16

@@ -57,7 +57,7 @@ def test_the_course_ships_seven_scenarios_and_all_are_valid() -> None:
         ("update", None, False, 0.0, "UPDATE"),
     ],
 )
-def test_the_courses_scenarios_mean_what_they_always_did(
+def test_course_scenarios_load_with_their_original_settings(
     name: str,
     single_failure: bool | None,
     drop_messages: bool,
@@ -101,7 +101,7 @@ FULL = "MAX_NNB: 12 SINGLE_FAILURE: 1 DROP_MSG: 1 MSG_DROP_PROB: 0.25 CRUD_TEST:
         FULL + "\nnote: hello\nNotes: this run is mine\n7 <- lucky number\n",
     ],
 )
-def test_white_space_order_and_remarks_do_not_matter(text: str) -> None:
+def test_white_space_order_and_comments_do_not_change_a_scenario(text: str) -> None:
     scenario = parse(text)
     assert scenario.peers == 12
     assert scenario.single_failure is True
@@ -110,24 +110,24 @@ def test_white_space_order_and_remarks_do_not_matter(text: str) -> None:
     assert scenario.crud_test == "DELETE"
 
 
-def test_our_keys_are_found_behind_the_last_key_of_the_course() -> None:
+def test_ringscope_settings_are_read_after_the_last_course_setting() -> None:
     assert parse("MAX_NNB: 10\nCRUD_TEST: READ remarks\nSEED: 7\n").seed == 7
     assert parse("MAX_NNB: 10\nCRUD_TEST: READ SEED: 7").seed == 7
 
 
 @pytest.mark.parametrize("extra", ["SEDE: 7", "sede=7", "SEED seven", "MAX_NNB: 9", "NOISE: 3"])
-def test_what_looks_like_a_key_is_never_passed_over(extra: str) -> None:
+def test_text_resembling_a_setting_is_refused_instead_of_ignored(extra: str) -> None:
     assert complaint(f"MAX_NNB: 10\nCRUD_TEST: READ\n{extra}\n").startswith("my.conf, line 3: ")
 
 
-def test_remarks_without_a_hash_are_only_for_files_written_for_the_course() -> None:
+def test_comments_without_a_hash_are_allowed_only_in_course_format_files() -> None:
     assert "must begin with #" in complaint("SEED: 7\nMAX_NNB: 10\nCRUD_TEST: READ\nmy remark\n")
 
 
 # --- our own keys --------------------------------------------------------------------------------
 
 
-def test_every_key_has_its_field() -> None:
+def test_each_setting_is_parsed_into_its_field() -> None:
     scenario = parse(
         "MAX_NNB: 20\nSEED: 9223372036854775807\nTICKS: 900\nSTARTS_PER_TICK: 7\nFANOUT: 1\n"
         "T_FAIL: 5\nT_CLEANUP: 21\nREPLICAS: 5\nREAD_QUORUM: 2\nWRITE_QUORUM: 4\nKEYS: 12\n"
@@ -141,12 +141,12 @@ def test_every_key_has_its_field() -> None:
 
 
 @pytest.mark.parametrize(("replicas", "majority"), [(1, 1), (2, 2), (3, 2), (4, 3), (5, 3)])
-def test_quorums_are_a_majority_unless_told(replicas: int, majority: int) -> None:
+def test_quorums_default_to_a_majority(replicas: int, majority: int) -> None:
     scenario = parse(f"{TEN}REPLICAS: {replicas}\n")
     assert scenario.read_quorum == scenario.write_quorum == majority
 
 
-def test_the_timeline_is_ordered_by_tick_and_lines_of_one_tick_stay_in_order() -> None:
+def test_the_timeline_is_sorted_by_tick_and_stable_within_a_tick() -> None:
     scenario = parse(
         f"{TEN}AT 300 RESTART 3\nAT 120 FAIL 3\nAT 200 PARTITION 1,2 | 3 , 4 UNTIL 250\n"
         "AT 120 CREATE key value VIA 2\n"
@@ -164,12 +164,12 @@ def test_a_peer_that_joined_may_be_named_from_then_on() -> None:
     assert scenario.timeline == (Join(100, 11), Join(150, 12), Fail(200, 12))
 
 
-def test_windows_may_follow_each_other() -> None:
+def test_drop_periods_may_directly_follow_each_other() -> None:
     scenario = parse(f"{TEN}AT 100 DROP 0.1 UNTIL 200\nAT 200 DROP 1\nAT 300 HEAL\nAT 310 DROP 0\n")
     assert scenario.timeline[:2] == (Drop(100, 0.1, until=200), Drop(200, 1.0))
 
 
-def test_a_restart_is_believed_after_failures_that_name_nobody() -> None:
+def test_a_restart_is_accepted_after_a_failure_of_unnamed_peers() -> None:
     assert parse(f"{TEN}AT 100 FAIL HALF\nAT 200 RESTART 3\n").timeline[0] == FailHalf(100)
     assert parse(f"{TEN}SINGLE_FAILURE: 1\nAT 200 RESTART 3\n").timeline == (Restart(200, 3),)
 
@@ -229,7 +229,7 @@ def test_a_scenario_carries_its_own_text() -> None:
         (f"{TEN}WRITE_QUORUM: 2\nREPLICAS: 1", "my.conf, line 3: ", "WRITE_QUORUM must be"),
     ],
 )
-def test_bad_text_gets_one_sentence_with_place_and_advice(
+def test_invalid_text_gets_a_single_line_error_with_location_and_advice(
     text: str, place: str, words: str
 ) -> None:
     message = complaint(text)
@@ -282,7 +282,7 @@ def test_bad_timelines_are_refused_with_their_line(lines: str, line: int, words:
     assert words in message
 
 
-def test_lines_are_counted_past_values_on_lines_of_their_own() -> None:
+def test_error_line_numbers_count_values_on_separate_lines() -> None:
     assert complaint("MAX_NNB:\n\n10\nSEED:\r\n7\nFOO: 1").startswith("my.conf, line 6: ")
 
 
@@ -290,14 +290,14 @@ def test_lines_are_counted_past_values_on_lines_of_their_own() -> None:
 @pytest.mark.parametrize(
     "text", ["word " * 30_000, "w" * 150_000, "SEED" * 30_000, ": " * 50_000, "#" * 150_000]
 )
-def test_long_nonsense_is_answered_at_once(text: str) -> None:
+def test_very_long_nonsense_is_parsed_without_hanging(text: str) -> None:
     """A parser that looked at each word and then at all that follow would take minutes."""
     assert parse("MAX_NNB: 10 CRUD_TEST: READ " + text).peers == 10
     with pytest.raises(ScenarioError):
         parse("SEED: 1 " + text)
 
 
-def test_files_that_cannot_be_read(tmp_path: Path) -> None:
+def test_unreadable_files_are_refused_with_the_reason(tmp_path: Path) -> None:
     def refusal(path: Path) -> str:
         with pytest.raises(ScenarioError) as caught:
             load_scenario(path)
@@ -325,13 +325,13 @@ def test_a_loaded_scenario_is_named_after_its_file(tmp_path: Path) -> None:
 # --- how long a run is ---------------------------------------------------------------------------
 
 
-def test_the_run_of_a_large_group_is_longer_unless_told() -> None:
+def test_a_large_group_gets_a_longer_run_by_default() -> None:
     assert parse("MAX_NNB: 1000\nAT 899 FAIL 3\n").ticks == 900
     assert "ticks 0 to 899" in complaint("MAX_NNB: 1000\nAT 900 FAIL 3\n")
     assert parse("MAX_NNB: 1000\nTICKS: 300\n").ticks == 300
 
 
-def test_a_schedule_that_would_not_begin_is_refused() -> None:
+def test_a_run_ending_before_the_course_schedule_begins_is_refused() -> None:
     text = "MAX_NNB: 1000\nCRUD_TEST: CREATE\n"
     message = complaint(f"{text}TICKS: 300\n")
     assert message.startswith("my.conf, line 3: TICKS must be more than 300, found 300")
@@ -342,26 +342,26 @@ def test_a_schedule_that_would_not_begin_is_refused() -> None:
 # --- varying one ---------------------------------------------------------------------------------
 
 
-def test_another_value_is_in_the_text_too() -> None:
+def test_changing_a_setting_updates_the_scenario_text() -> None:
     other = parse(f"# ten\n{TEN}FANOUT: 3\nAT 50 FAIL 3\n").with_(fanout=1, t_fail=5)
     assert (other.fanout, other.t_fail, other.timeline) == (1, 5, (Fail(50, 3),))
     assert other.text == "# ten\nMAX_NNB: 10\nFANOUT: 1\nAT 50 FAIL 3\nT_FAIL: 5\n"
     assert parse(other.text) == other
 
 
-def test_what_follows_from_a_value_follows() -> None:
+def test_changing_a_setting_recomputes_dependent_defaults() -> None:
     assert parse(TEN).with_(replicas=5).write_quorum == 3
     assert parse(TEN).with_(peers=1000).ticks == 900
     assert parse(f"{TEN}SINGLE_FAILURE: 1\n").with_(single_failure=None).single_failure is None
 
 
-def test_a_timeline_is_put_in_place_of_the_old_one() -> None:
+def test_changing_the_timeline_replaces_the_old_lines() -> None:
     other = parse(f"{TEN}AT 50 FAIL 3\nSEED: 7\n").with_(timeline=[Fail(60, 4), Restart(90, 4)])
     assert other.timeline == (Fail(60, 4), Restart(90, 4))
     assert other.text == "MAX_NNB: 10\nSEED: 7\nAT 60 FAIL 4\nAT 90 RESTART 4\n"
 
 
-def test_no_value_gets_past_the_checks() -> None:
+def test_changing_a_setting_cannot_bypass_validation() -> None:
     scenario = parse(TEN)
     with pytest.raises(ScenarioError, match="FANOUT must be a whole number from 1"):
         scenario.with_(fanout=0)

@@ -58,7 +58,7 @@ def run_of(text: str) -> str:
 
 
 @pytest.mark.parametrize("plain", LINES)
-def test_a_line_means_the_same_in_each_spelling_and_place(plain: str) -> None:
+def test_a_line_means_the_same_in_each_spelling_and_position(plain: str) -> None:
     for typed in LINES[plain].split(" ¦ "):
         assert run_of(COURSE + typed) == run_of(COURSE + plain), typed
         assert run_of(f"{typed}\r\n{TEN}") == run_of(TEN + plain), typed
@@ -74,7 +74,7 @@ def test_a_line_means_the_same_in_each_spelling_and_place(plain: str) -> None:
         *((name, COURSE) for name in ("nodes", "equals", "title")),
     ],
 )
-def test_files(name: str, clean: str) -> None:
+def test_hand_typed_files_give_the_same_run_as_their_clean_form(name: str, clean: str) -> None:
     assert run_of(load_scenario(TYPED / f"{name}.conf").text) == run_of(clean)
 
 
@@ -92,14 +92,14 @@ def test_files(name: str, clean: str) -> None:
         "key,value\nMAX_NNB,10\nCRUD_TEST,READ",
     ],
 )
-def test_what_surrounds_a_scenario(text: str) -> None:
+def test_prompts_titles_and_markup_around_a_scenario_are_ignored(text: str) -> None:
     assert run_of(text) == run_of(COURSE)
 
 
 @pytest.mark.parametrize(
     "remark", ["node 3 fails", "rules: be kind", "at tick 100 one node fails", "read the manual"]
 )
-def test_a_remark_below_a_file_of_the_course_is_passed_over_with_a_note(remark: str) -> None:
+def test_free_text_below_a_course_file_is_ignored_with_a_note(remark: str) -> None:
     scenario = parse_scenario(COURSE + remark, "my")
     assert scenario.text == COURSE + remark
     assert scenario.notes == (f"line 3: {remark!r} is taken for a remark",)
@@ -112,12 +112,12 @@ def test_the_end_mark_of_zsh_is_no_percentage(shown: str, meant: float) -> None:
 
 
 @pytest.mark.parametrize("key", ["Tea", "tea?", "<tea>", "key=tea"])
-def test_a_key_that_only_resembles_a_created_one_is_named(key: str) -> None:
+def test_a_key_resembling_a_created_key_gets_a_note(key: str) -> None:
     scenario = parse_scenario(f"{TEN}AT 60 CREATE tea hot\nAT 70 READ {key}\nAT 80 READ x", "my")
     assert scenario.notes == (f"line 3: the key {key!r} is never created; 'tea' is",)
 
 
-def test_the_short_cut_for_plain_operations_changes_nothing(monkeypatch) -> None:
+def test_the_fast_path_for_plain_operations_changes_no_result(monkeypatch) -> None:
     words = ["k", "7", "_", "via", "VIA", "Viaduct", "at", "AT", "tick", "peer", "READ", "TICKS"]
     lines = [
         " ".join(filter(None, ["AT 50", *parts]))
@@ -134,7 +134,7 @@ def test_the_short_cut_for_plain_operations_changes_nothing(monkeypatch) -> None
     assert quickly == respelled()
 
 
-def test_a_plain_text_stays_as_it_is() -> None:
+def test_shipped_scenarios_are_not_respelled() -> None:
     for path in shipped().values():
         scenario = load_scenario(path)
         without_digest = re.sub(r"(?m)^(NODE: \w+)@\w+$", r"\1", scenario.text)
@@ -162,13 +162,13 @@ def test_a_plain_text_stays_as_it_is() -> None:
         (f"{TEN}AT 9 CREATE “my key", "is not closed"),
     ],
 )
-def test_refusals(text: str, words: str) -> None:
+def test_ambiguous_or_mistyped_lines_are_refused_with_the_cause(text: str, words: str) -> None:
     with pytest.raises(ScenarioError) as caught:
         run_of(text)
     assert words in str(caught.value)
 
 
-def test_all_mistakes_at_once_and_none_that_follows_from_another() -> None:
+def test_all_errors_are_reported_together_without_follow_up_errors() -> None:
     with pytest.raises(ScenarioError) as caught:
         run_of("MAX_NBB: 10\nTICKS: many\nAT 900 FAIL 3\nAT 5 GET k\nHEAL")
     places = [line.partition(":")[0] for line in str(caught.value).splitlines()]
@@ -182,7 +182,7 @@ def test_an_injected_action_may_name_its_own_tick_only() -> None:
 
 
 @pytest.mark.parametrize("name", SETTINGS)
-def test_a_plain_setting_is_what_the_patterns_would_make_of_it(name, monkeypatch):
+def test_the_fast_path_for_plain_settings_changes_no_result(name, monkeypatch):
     def read(text):
         complaints = ErrorCollector("x", keep=True)
         return spelling.respell(text, complaints), [*map(str, complaints.errors)], complaints.notes

@@ -110,20 +110,22 @@ def played(scenario: Scenario):
     return events[1:], verdicts
 
 
-def test_every_setting_is_tried():
+def test_the_tables_of_this_module_cover_every_setting():
     assert {*VALUES, *OF_THE_RUN} == {*SETTINGS}
 
 
 @pytest.mark.parametrize("host", each_host(HOSTS))
-def test_a_noted_setting_changes_no_event_and_any_other_has_an_effect(host, folder, monkeypatch):
+def test_a_setting_noted_as_unread_changes_no_event_and_any_other_has_an_effect(
+    host, folder, monkeypatch
+):
     if "C++" in host and not any(map(shutil.which, ("g++", "clang++"))):
         pytest.skip("needs a C++ compiler")
     monkeypatch.chdir(folder)
-    texts = [one for one in SCENARIOS if host != "program" or "CRUD_TEST" not in one]
+    texts = [text for text in SCENARIOS if host != "program" or "CRUD_TEST" not in text]
     scenarios = [rs.load(text, **HOSTS[host]) for text in texts]
     for name, value in VALUES.items():
         try:
-            pairs = [(one, one.with_(**{SETTINGS[name].field: value})) for one in scenarios]
+            pairs = [(base, base.with_(**{SETTINGS[name].field: value})) for base in scenarios]
         except ScenarioError:  # a refusal names it, too
             continue
         unnoted = []

@@ -19,7 +19,7 @@ def words(kind: str) -> list[ConfWord]:
     return [word for word in WORDS if word.kind == kind]
 
 
-def test_there_is_every_key_and_every_verb() -> None:
+def test_conf_words_lists_every_setting_and_verb_once() -> None:
     assert {word.word for word in words("key")} == set(SETTINGS)
     assert {word.word for word in words("verb")} == {verb.split()[0] for verb in VERBS}
     assert len({word.word for word in WORDS}) == len(WORDS)
@@ -32,7 +32,7 @@ def test_the_examples_of_all_keys_make_a_scenario(but: str) -> None:
 
 
 @pytest.mark.parametrize("word", words("keyword"), ids=lambda word: word.word)
-def test_the_example_of_a_keyword_uses_it_and_can_be_read(word: ConfWord) -> None:
+def test_the_example_of_a_keyword_contains_the_keyword_and_parses(word: ConfWord) -> None:
     assert word.word in word.example.split()
     line = word.example if word.word == "AT" else f"AT 120 {word.example}"
     # Only a class crashes within a step.
@@ -42,6 +42,6 @@ def test_the_example_of_a_keyword_uses_it_and_can_be_read(word: ConfWord) -> Non
 
 
 @pytest.mark.parametrize("word", WORDS, ids=lambda word: word.word)
-def test_the_documents_know_each_word(word: ConfWord) -> None:
+def test_each_conf_word_appears_in_the_reference_documentation(word: ConfWord) -> None:
     assert word.word in DOCUMENT
     assert word.meaning.endswith(".")

@@ -62,7 +62,7 @@ def of(kind: type[T], events: list[AnyEvent]) -> list[T]:
         ([FailBystander(50, "k")], "No live peer"),
     ],
 )
-def test_what_cannot_be_done_is_said_and_the_run_goes_on(
+def test_an_impossible_action_is_rejected_with_a_reason_and_the_run_continues(
     timeline: list[Action], reason: str
 ) -> None:
     events = run(*timeline, peers=3 if isinstance(timeline[0], FailBystander) else 6)
@@ -72,7 +72,7 @@ def test_what_cannot_be_done_is_said_and_the_run_goes_on(
     assert events[-1].tick == 199
 
 
-def test_a_crashed_peer_falls_silent_and_comes_back_with_nothing() -> None:
+def test_a_restarted_peer_starts_empty_and_gets_its_copy_back() -> None:
     cluster = Cluster(scenario_of(3, timeline=(Create(50, "k", "v"), Fail(60, 2), Restart(61, 2))))
     while cluster.tick < 62:
         cluster.step()
@@ -89,14 +89,14 @@ def test_random_victims_are_alive_and_vary_with_the_seed() -> None:
 
 
 @pytest.mark.slow
-def test_half_of_the_group_are_neighbours_and_spare_the_last() -> None:
+def test_fail_half_crashes_consecutive_peers_but_never_the_last() -> None:
     for seed in range(20):
         failed = [event.peer for event in of(PeerFailed, run(FailHalf(50), peers=10, seed=seed))]
         assert failed == list(range(failed[0], failed[0] + 5))
         assert 10 not in failed
 
 
-def test_replicas_fail_from_the_last_and_bystanders_hold_none() -> None:
+def test_fail_replicas_starts_at_the_last_replica_and_fail_bystander_avoids_replicas() -> None:
     replicas = Ring(range(1, 11), 3).replicas("k")
     failed = [e.peer for e in of(PeerFailed, run(FailReplicas(50, 2, "k"), peers=10))]
     assert failed == [replicas[2], replicas[1]]
@@ -110,7 +110,7 @@ def test_the_last_live_peer_is_never_crashed_with_the_replicas(peers: int) -> No
     assert len(of(PeerFailed, events)) == peers - 1
 
 
-def test_conditions_begin_and_end_on_their_ticks() -> None:
+def test_lasting_faults_begin_and_end_on_their_ticks() -> None:
     first, cut, last = Drop(20, 0.5, until=30), Partition(40, ((1, 2),), 50), Drop(60, 0.2)
     events = run(first, cut, last, Heal(70))
     assert [(e.tick, e.fault) for e in of(FaultBegan, events)] == [
@@ -125,7 +125,7 @@ def test_conditions_begin_and_end_on_their_ticks() -> None:
     ]
 
 
-def test_a_later_condition_replaces_the_earlier_with_its_end() -> None:
+def test_a_later_drop_replaces_the_earlier_drop_and_its_end_tick() -> None:
     first, second = Drop(20, 0.5, until=30), Drop(25, 0.1, until=60)
     events = run(first, second)
     assert [(event.tick, event.fault) for event in of(FaultEnded, events)] == [
@@ -134,7 +134,7 @@ def test_a_later_condition_replaces_the_earlier_with_its_end() -> None:
     ]
 
 
-def test_loss_of_nothing_ends_the_loss_before() -> None:
+def test_drop_0_ends_the_previous_drop() -> None:
     events = run(Drop(20, 0.5), Drop(25, 0))
     assert [event.tick for event in of(FaultBegan, events)] == [20]
     assert [event.tick for event in of(FaultEnded, events)] == [25]

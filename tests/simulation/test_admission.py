@@ -21,7 +21,7 @@ from simulation.test_terms import LEFT_ALONE
         (["100 FORGET 2", "110 RESTART 2 KEEP"], "timeout"),
     ],
 )
-def test_a_last_peer_goes_on_with_any_second_one(lines, by_rules_9):
+def test_a_last_survivor_serves_again_with_any_second_peer_from_rules_10(lines, by_rules_9):
     played = scenario(3, *LEFT_ALONE, *lines, "180 READ k")
     for rules, answer in {9: by_rules_9, 10: "a"}.items():
         assert results(played.with_(rules=rules)) == ["a", answer]
@@ -30,7 +30,7 @@ def test_a_last_peer_goes_on_with_any_second_one(lines, by_rules_9):
 
 
 @pytest.mark.parametrize(("outage", "answer"), [(42, "timeout"), (110, "a")])
-def test_after_an_outage_it_does_so_if_it_has_served_since_a_peer_was_forgotten(outage, answer):
+def test_a_restarted_survivor_serves_with_a_newcomer_only_if_active_after_a_forget(outage, answer):
     lines = ["20 CREATE k a", "40 FAIL 3", "41 FORGET 3", f"{outage} FAIL 1", f"{outage} FAIL 2"]
     played = scenario(3, *lines, "120 RESTART 1 KEEP", "130 JOIN 4", "180 READ k")
     assert results(played) == ["a", answer]
@@ -63,7 +63,7 @@ def test_a_survivor_behind_a_cut_serves_its_old_value_with_newcomers_until_the_c
 
 
 @pytest.mark.parametrize("back", [41, 45, 90])
-def test_that_stale_read_violates_consistency_but_no_guarantee(back):
+def test_a_stale_read_behind_a_cut_violates_consistency_but_is_exempt(back):
     played = behind_a_cut(back)
     wrong = first_violation(played, played.seed, ["consistency"])
     assert (wrong.tick, wrong.excuse_name) == (202, "second-quorum")
@@ -71,7 +71,7 @@ def test_that_stale_read_violates_consistency_but_no_guarantee(back):
     assert 140 < Judge(played).void < 150
 
 
-def test_a_key_is_reported_missing_while_all_its_holders_are_down_and_is_back_with_one_of_them():
+def test_a_key_is_missing_while_all_its_holders_are_down_and_returns_with_a_holder():
     lines = ["30 CREATE tea hot", *(f"60 FAIL {peer}" for peer in (2, 3, 4)), "100 JOIN 5"]
     played = scenario(4, *lines, "130 READ tea", "150 RESTART 3 KEEP", "180 READ tea")
     assert results(played) == ["hot", "failure", "hot"]
@@ -82,7 +82,7 @@ def test_a_key_is_reported_missing_while_all_its_holders_are_down_and_is_back_wi
 @pytest.mark.parametrize("comer", [["JOIN 4"], ["FAIL 3", "RESTART 3"]])
 @pytest.mark.parametrize("paused", [45, 75])
 @pytest.mark.parametrize("tick", [140, 169, 171])
-def test_a_survivor_that_was_only_paused_serves_no_old_value_with_a_newcomer(comer, paused, tick):
+def test_a_paused_survivor_serves_no_old_value_with_a_newcomer(comer, paused, tick):
     lines = ["20 CREATE k a", "46 FAIL 2", "46 FAIL 3", f"{paused} PAUSE 1 UNTIL 170"]
     lines += [f"{paused + 2} RESTART {peer} KEEP" for peer in (2, 3)] + ["125 UPDATE k b VIA 2"]
     lines += [f"{tick + later} {line}" for later, line in enumerate(comer)]

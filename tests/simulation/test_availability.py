@@ -26,27 +26,27 @@ SILENT_UNDER_RULES_7 = {
 
 
 @pytest.mark.parametrize("name", SILENT_UNDER_RULES_7)
-def test_what_silenced_rules_7_is_answered(name):
+def test_operations_unanswered_under_rules_7_are_answered_under_the_newest_rules(name):
     assert "timeout" not in results(load(name))[-5 if name.startswith("calm") else -1 :]
     assert results(load(name))[-1] == SILENT_UNDER_RULES_7[name][0]
     assert first_violation(load(name), load(name).seed) is None
 
 
 @pytest.mark.parametrize("name", SILENT_UNDER_RULES_7)
-def test_by_rules_7_it_is_played_as_ever_and_breaks_progress(name):
+def test_rules_7_keep_their_recorded_state_hashes_and_violate_progress(name):
     old = load(name, rules=7)
     assert state_hash(run(old, trace=False)) == SILENT_UNDER_RULES_7[name][1]
     assert progress(old).standing == "violated"
 
 
-def test_a_peer_that_restarts_while_it_is_cut_off_does_not_serve_alone():
+def test_a_peer_restarting_while_cut_off_does_not_serve_alone():
     assert results(load("lone-peer-reboots")) == ["a", "b", "timeout", "timeout", "timeout", "b"]
     assert first_violation(load("lone-peer-reboots", rules=7), 425).property == "consistency"
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("peers", [4, 5, 10])
-def test_no_two_crashes_in_the_first_ticks_end_the_store(peers):
+def test_the_store_survives_two_crashes_in_the_first_ticks(peers):
     for pair in combinations(range(1, 5), 2):
         for first, second in ((1, 1), (1, 3), (2, 4), (3, 3), (4, 6)):
             lines = [f"{first} FAIL {pair[0]}", f"{second} FAIL {pair[1]}"]
@@ -55,7 +55,7 @@ def test_no_two_crashes_in_the_first_ticks_end_the_store(peers):
 
 
 def progress(played):
-    return next(one for one in judge_run(played) if one.name == "progress")
+    return next(verdict for verdict in judge_run(played) if verdict.name == "progress")
 
 
 def outage(peers, back, *more, **settings):
@@ -84,7 +84,7 @@ def outage(peers, back, *more, **settings):
         (scenario(3, "30 CREATE k a", "60 LEAVE 2", "60 LEAVE 3", "180 READ k"), ""),
     ],
 )
-def test_it_goes_on_unless_the_missing_peers_may_have_gone_on_and_then_names_them(played, awaited):
+def test_the_store_serves_after_an_outage_or_names_the_awaited_peers(played, awaited):
     verdict = progress(played)
     assert results(played) == ["a", "timeout" if awaited else "a"]
     assert verdict.standing == ("open" if awaited else "holds")
@@ -101,21 +101,21 @@ def test_it_goes_on_unless_the_missing_peers_may_have_gone_on_and_then_names_the
         assert "No copy is missing" not in end
 
 
-def test_two_peers_that_went_on_alone_are_awaited_with_their_write():
+def test_after_an_outage_the_store_waits_for_the_peers_with_the_latest_write():
     lines = ["20 CREATE k a", *(f"40 FAIL {peer}" for peer in (1, 3, 5)), "90 CREATE j b"]
     lines += ["100 FAIL 2", "100 FAIL 4", *(f"110 RESTART {peer} KEEP" for peer in (1, 3, 5))]
     lines += ["170 READ j", "185 RESTART 4 KEEP", "240 READ j"]
     assert results(scenario(5, *lines, ticks=260)) == ["a", "b", "timeout", "b"]
 
 
-def test_a_last_peer_that_restarts_does_not_take_itself_for_the_last_to_have_served():
+def test_a_restarted_last_survivor_does_not_serve_after_missing_a_write():
     lines = ["20 CREATE k a", "40 FAIL 2", "40 FAIL 3", "80 FAIL 1", "85 RESTART 2 KEEP"]
     lines += ["85 RESTART 3 KEEP", "130 UPDATE k b", "140 FAIL 2", "140 FAIL 3"]
     lines += ["150 RESTART 1 KEEP", "150 JOIN 4", "220 READ k"]
     assert results(scenario(3, *lines, ticks=240)) == ["a", "b", "timeout"]
 
 
-def test_a_hand_over_that_no_peer_can_relay_names_the_peer_and_the_cure():
+def test_a_blocked_hand_over_names_the_awaited_peer_and_suggests_a_fix():
     lines = ["30 CREATE k a", "40 CUT FROM 3 TO 2,5", "40 CUT FROM 1 TO 2", "50 FAIL 4"]
     verdict = progress(scenario(5, *lines))
     assert verdict.standing == "open"

@@ -26,9 +26,9 @@ def results(played):
     """Return by transaction the value of each operation, or its outcome unless it succeeded."""
     cluster, ended = Cluster(played, trace=False), []
     while not cluster.finished:
-        ended += [one for one in cluster.step() if isinstance(one, OperationEnded)]
-    ended.sort(key=lambda one: one.transaction)
-    return [one.value if one.outcome == "success" else one.outcome for one in ended]
+        ended += [event for event in cluster.step() if isinstance(event, OperationEnded)]
+    ended.sort(key=lambda event: event.transaction)
+    return [event.value if event.outcome == "success" else event.outcome for event in ended]
 
 
 def at(played, tick):
@@ -49,12 +49,12 @@ BROKE_RULES_6 = {
 
 
 @pytest.mark.parametrize("name", BROKE_RULES_6)
-def test_what_broke_rules_6_breaks_no_property(name):
-    assert [one.name for one in judge_run(load(name)) if not one.kept] == []
+def test_scenarios_failing_under_rules_6_violate_no_property_under_the_newest_rules(name):
+    assert [verdict.name for verdict in judge_run(load(name)) if not verdict.kept] == []
 
 
 @pytest.mark.parametrize("name", BROKE_RULES_6)
-def test_by_rules_6_it_is_played_as_ever(name):
+def test_rules_6_keep_their_recorded_state_hashes_and_violate_consistency(name):
     old = load(name, rules=6)
     assert first_violation(old, old.seed).property == "consistency"
     assert state_hash(run(old, trace=False)) == BROKE_RULES_6[name]
@@ -70,18 +70,18 @@ def test_a_rejoin_under_loss_is_consistent_with_every_seed():
 # --- hand-over ---
 
 
-def test_a_group_is_replaced_as_a_whole():
+def test_the_store_survives_the_replacement_of_all_peers():
     joins, leaves = [f"40 JOIN {p}" for p in (4, 5, 6)], [f"42 LEAVE {p}" for p in (1, 2, 3)]
     lines = ["20 CREATE tea old", *joins, *leaves, "70 READ tea", "70 CREATE oak new"]
     assert results(scenario(3, *lines)) == ["old", "old", "new"]
 
 
-def test_the_last_member_passes_on_an_empty_store_too():
+def test_the_last_member_hands_over_an_empty_store_to_newcomers():
     lines = ["20 READ tea", "40 JOIN 2", "40 JOIN 3", "42 LEAVE 1", "70 CREATE tea new"]
     assert results(scenario(1, *lines)) == ["failure", "new"]
 
 
-def test_a_leaver_stays_while_nobody_has_its_only_copy():
+def test_a_leaving_peer_stays_until_its_only_copy_is_handed_over():
     holder, successor, _ = at(scenario(10), 30).replicas("tea")
     lines = [f"30 CUT BETWEEN {holder} AND {successor} UNTIL 150", f"40 LEAVE {holder}"]
     cut = scenario(10, "20 CREATE tea old", *lines, "180 READ tea", replicas=1)
@@ -89,32 +89,34 @@ def test_a_leaver_stays_while_nobody_has_its_only_copy():
     assert results(cut) == ["old", "old"]
 
 
-def test_a_late_confirmation_of_a_leaver_lets_nobody_drop_its_copy():
+def test_a_late_confirmation_from_a_leaving_peer_does_not_lose_the_only_copy():
     lines = ["18 LEAVE 2", "20 CREATE tea old VIA 3", "29 JOIN 2"]
     lines += ["31 DELAY 4 BETWEEN 3 AND 2 UNTIL 41", "42 LEAVE 2", "60 READ tea"]
     assert results(scenario(3, *lines, replicas=1)) == ["old", "old"]
 
 
 @pytest.mark.parametrize("lost_goodbye", [[], ["32 CUT FROM 3 TO 2 UNTIL 37"]])
-def test_a_peer_that_left_and_came_back_takes_the_copies_of_a_leaver(lost_goodbye):
+def test_a_rejoined_peer_takes_over_the_copies_of_a_leaving_peer(lost_goodbye):
     lines = ["20 CREATE tea old", "30 CUT FROM 2 TO 1 UNTIL 46", "30 LEAVE 2", "30 LEAVE 3"]
     lines += [*lost_goodbye, "38 JOIN 3", "45 LEAVE 1", "100 READ tea"]
     assert results(scenario(3, *lines, replicas=1)) == ["old", "old"]
 
 
-def test_without_relays_a_new_replica_waits_for_the_old_ones_while_those_serve():
+def test_under_rules_7_a_new_replica_awaits_a_cut_off_replica_while_reads_succeed():
     lines = ["20 CREATE tea old", "30 FAIL 7", "30 CUT BETWEEN 10 AND 4", "90 READ tea VIA 1"]
     cut = scenario(10, *lines, rules=7)
     assert at(cut, 90).nodes[10 - 1].hand_over.awaited("tea") == [4]
     assert results(cut) == ["old", "old"]
 
 
-def test_a_join_concerns_only_neighbours_on_the_ring():
+def test_a_join_sends_hand_over_requests_only_to_ring_neighbours():
     cluster, asked = at(scenario(100, "50 CREATE tea old", "60 JOIN 101"), 59), set()
     while cluster.tick < 90:
         cluster.step()
         asked |= {
-            to for _, to, one in cluster.network.store_sent if one.kind == "hand-over-request"
+            to
+            for _, to, message in cluster.network.store_sent
+            if message.kind == "hand-over-request"
         }
     assert len(asked) == 5
     assert not cluster.nodes[-1].hand_over.pending
@@ -134,7 +136,7 @@ def test_peers_that_restart_cut_off_give_no_answer(cut_off, disk):
     assert results(scenario(5, *lines)) == ["old", *silence, "old"]
 
 
-def test_an_introducer_that_never_met_anybody_founds_no_second_store():
+def test_a_restarted_isolated_introducer_does_not_start_a_second_store():
     lines = ["1 FAIL 1", "100 CREATE tea old", "119 PARTITION 1 UNTIL 150", "120 RESTART 1"]
     assert results(scenario(4, *lines, "130 CREATE tea new VIA 1")) == ["old"]
 
@@ -153,7 +155,7 @@ def power_failure(peers, last=120):
 
 
 @pytest.mark.parametrize("peers", [1, 2, 60])
-def test_after_a_power_failure_the_group_is_back_as_fast_as_it_first_formed(peers):
+def test_the_group_is_complete_20_ticks_after_restarting_from_a_power_failure(peers):
     cluster = at(power_failure(peers), 140)
     assert {len(cluster.group.ring(peer).members) for peer in range(peers)} == {peers}
     assert results(power_failure(peers)) == ["v", "v", "v"]
@@ -176,7 +178,7 @@ def test_all_updates_of_a_burst_and_all_later_ones_succeed_in_their_order(burst)
     assert results(crowded) == ["old", *values, values[-1]]
 
 
-def test_creates_and_deletes_take_turns_and_a_burst_leaves_no_jam():
+def test_a_burst_of_creates_and_deletes_causes_no_later_timeouts():
     ticks = [30] * 12 + [*range(42, 151, 3)]
     lines = [f"{t} {'DELETE tea' if n % 2 else 'CREATE tea v'}" for n, t in enumerate(ticks)]
     ended = results(scenario(3, *lines))
@@ -186,7 +188,7 @@ def test_creates_and_deletes_take_turns_and_a_burst_leaves_no_jam():
 
 @pytest.mark.parametrize("gap", [0, 1, 3])
 @pytest.mark.parametrize("asked", ["READ tea", "UPDATE tea new", "DELETE tea"])
-def test_clients_do_not_outbid_each_other_to_repair_an_unconfirmed_copy(asked, gap):
+def test_clients_do_not_preempt_each_other_when_repairing_a_contested_copy(asked, gap):
     lines = ["8 CREATE tea old VIA 2", "10 DELAY 3 BETWEEN 1 AND OTHERS UNTIL 15"]
     lines += ["10 DELETE tea VIA 2", "10 UPDATE tea other VIA 2"]
     crowded = scenario(2, *lines, *(f"{40 + n * gap} {asked}" for n in range(8)))
@@ -207,13 +209,13 @@ def half_created(peers, *lines, ticks=90, **settings):
 @pytest.mark.parametrize(
     ("write", "result"), [("UPDATE coffee third", "third"), ("DELETE coffee", None)]
 )
-def test_a_repair_lets_a_write_arrive_that_is_on_its_way(write, result):
+def test_a_repair_does_not_block_a_write_in_flight(write, result):
     race = half_created(2, "57 READ coffee VIA 1", f"58 {write} VIA 1")
     assert results(race)[2:] == [result or "failure", result]
     assert results(race.with_(rules=8))[2:] == ["first", "timeout"]
 
 
-def test_a_repair_gets_its_turn_among_writers_that_never_write():
+def test_a_repair_is_not_starved_by_refused_creates():
     creates = [f"{tick} CREATE coffee v{tick} VIA 2" for tick in range(58, 70)]
     assert results(half_created(2, "57 READ coffee VIA 1", *creates))[2:] == [
         "first",
@@ -229,7 +231,7 @@ def test_a_repair_gets_its_turn_among_writers_that_never_write():
         (3, ["40 CUT BETWEEN 2 AND 1", "64 READ coffee VIA 2"]),  # peer 2 rejects the write-back
     ],
 )
-def test_a_read_that_meets_an_abandoned_promise_takes_three_rounds(peers, lines):
+def test_a_read_meeting_an_abandoned_promise_succeeds_within_three_rounds(peers, lines):
     hasty = half_created(peers, *lines, operation_timeout=6)
     assert results(hasty)[-1] == "first"
     assert results(hasty.with_(rules=8))[-1] == "timeout"
@@ -250,24 +252,24 @@ def test_with_no_time_for_three_rounds_a_key_behind_a_cut_is_unreadable_until_wr
     assert results(half_created(3, *healed, ticks=310, operation_timeout=timeout))[-1] == "first"
 
 
-def test_the_repair_of_one_read_lets_the_next_read_end_in_time():
+def test_reads_with_overlapping_repairs_do_not_time_out():
     assert results(load("repairs-out-of-step"))[-2:] == ["failure", "failure"]
 
 
-def test_leases_that_are_out_of_step_leave_no_jam():
+def test_replicas_with_leases_for_different_writers_cause_no_lasting_timeouts():
     crowded = load("leases-out-of-step")
     assert "timeout" not in results(crowded)[-15:]
     assert results(crowded.with_(rules=8))[-15:].count("timeout") > 10
 
 
-def test_updates_share_their_turn_again_when_a_waiting_delete_has_given_up():
+def test_updates_stop_timing_out_after_a_waiting_delete_expires():
     lines = ["8 CREATE tea old", "11 UPDATE tea new", "11 DELETE tea", "14 DELETE tea"]
     lines += [f"{tick} UPDATE tea v{tick}" for tick in range(17, 60, 3)]
     crowded = scenario(2, "11 CUT FROM 1 TO 2 UNTIL 18", *(f"{line} VIA 1" for line in lines))
     assert "timeout" not in results(crowded)[-10:]
 
 
-def test_reads_of_one_replica_do_not_go_back_in_time():
+def test_reads_with_a_read_quorum_of_1_do_not_go_back_in_time():
     lines = ["20 CREATE tea old", "30 UPDATE tea new VIA 1", "32 CUT FROM 1 TO 3 UNTIL 60"]
     lines += ["34 READ tea VIA 1", "39 CUT FROM 2 TO 3 UNTIL 60", "40 READ tea VIA 3"]
     weak = scenario(3, *lines, read_quorum=1, write_quorum=3)
@@ -275,6 +277,6 @@ def test_reads_of_one_replica_do_not_go_back_in_time():
     assert "old" not in results(weak)[2:]
 
 
-def test_a_copy_is_not_dropped_on_the_word_of_the_old_replicas():
+def test_a_copy_is_not_dropped_on_confirmation_by_former_replicas():
     assert results(load("dropped-in-a-crowd")) == ["old", "old"]
     assert results(load("dropped-in-a-crowd", rules=9)) == ["old", "failure"]

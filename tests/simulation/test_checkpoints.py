@@ -27,7 +27,7 @@ OF_THE_STORE = [
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", sorted({*OF_THE_STORE} - {"large-group"}))
-def test_what_goes_on_from_a_checkpoint_is_the_same_run(name: str) -> None:
+def test_a_run_restored_from_a_checkpoint_continues_identically(name: str) -> None:
     scenario = load_scenario(shipped()[name])
     checkpoints = passed_by(Cluster(scenario), scenario.ticks)
     last = checkpoints.latest_until(scenario.ticks - 1) or 0
@@ -62,7 +62,7 @@ FAULTS = ["FAIL 2", "PAUSE 3 UNTIL {0}", "CLOG BETWEEN 1 AND 2 UNTIL {0}", "DELA
 @settings(max_examples=15)
 @given(st.lists(st.sampled_from(FAULTS), min_size=1, max_size=4, unique=True), st.integers(20, 49))
 @pytest.mark.slow
-def test_faults_in_force_and_messages_held_are_kept_too(faults: list[str], tick: int) -> None:
+def test_a_checkpoint_keeps_active_faults_and_held_messages(faults: list[str], tick: int) -> None:
     lines = "".join(f"AT {tick} {fault.format(tick + 30)}\n" for fault in faults)
     text = f"MAX_NNB: 7\nTICKS: 120\nAT 30 CREATE k v VIA 1\nAT {tick} READ k VIA 1\n{lines}"
     cluster = Cluster(parse_scenario(text, "faults"))
@@ -77,32 +77,32 @@ def test_a_restored_cluster_shares_nothing_with_others() -> None:
     cluster = Cluster(parse_scenario("MAX_NNB: 5\nTICKS: 90", "five"))
     checkpoints = passed_by(cluster, CHECKPOINT_INTERVAL)
     before = state_hash(checkpoints.restore(CHECKPOINT_INTERVAL))
-    one = checkpoints.restore(CHECKPOINT_INTERVAL)
-    one.inject(parse_action("FAIL 2", CHECKPOINT_INTERVAL, 5))
-    one.step()
+    restored = checkpoints.restore(CHECKPOINT_INTERVAL)
+    restored.inject(parse_action("FAIL 2", CHECKPOINT_INTERVAL, 5))
+    restored.step()
     assert state_hash(checkpoints.restore(CHECKPOINT_INTERVAL)) == before == state_hash(cluster)
 
 
-def test_actions_that_come_or_go_later_leave_a_checkpoint_as_it_was() -> None:
+def test_injecting_or_cancelling_actions_does_not_change_a_checkpoint() -> None:
     scenario = parse_scenario("MAX_NNB: 5\nTICKS: 40\nAT 25 FAIL 3\nAT 30 FAIL 4", "five")
     checkpoints = passed_by(cluster := Cluster(scenario), 25)
-    for one in (cluster, checkpoints.restore(25)):
-        one.inject(parse_action("FAIL 2", 25, 5))
-        one.cancel_actions(scenario.timeline[1:])
-    for one, live in ((cluster, [1, 4, 5]), (checkpoints.restore(25), [1, 2, 5])):
-        while not one.finished:
-            one.step()
-        assert one.live_members() == live
+    for variant in (cluster, checkpoints.restore(25)):
+        variant.inject(parse_action("FAIL 2", 25, 5))
+        variant.cancel_actions(scenario.timeline[1:])
+    for variant, live in ((cluster, [1, 4, 5]), (checkpoints.restore(25), [1, 2, 5])):
+        while not variant.finished:
+            variant.step()
+        assert variant.live_members() == live
 
 
 @pytest.mark.slow
-def test_a_long_timeline_takes_no_room_in_checkpoints() -> None:
+def test_a_long_timeline_does_not_use_checkpoint_capacity() -> None:
     lines = "".join(f"AT 80 CREATE key{number} v\n" for number in range(3000))
     cluster = Cluster(parse_scenario(f"MAX_NNB: 3\nTICKS: 90\n{lines}", "long"))
     assert passed_by(cluster, 25, room=20_000).latest_until(25) == 25
 
 
-def test_the_best_is_the_last_that_is_not_too_late() -> None:
+def test_latest_until_returns_the_last_checkpoint_up_to_a_tick() -> None:
     checkpoints = passed_by(Cluster(parse_scenario("MAX_NNB: 3\nTICKS: 90", "three")), 90)
     assert [checkpoints.latest_until(tick) for tick in (0, 24, 25, 26, 74, 75, 90)] == [
         None, None, 25, 25, 50, 75, 75,
@@ -110,7 +110,7 @@ def test_the_best_is_the_last_that_is_not_too_late() -> None:
 
 
 @pytest.mark.slow
-def test_checkpoints_become_fewer_where_they_need_much_room() -> None:
+def test_fewer_checkpoints_are_kept_when_capacity_is_low() -> None:
     scenario = parse_scenario("MAX_NNB: 64\nTICKS: 700", "many")
     everything = passed_by(Cluster(scenario, trace=False), 700)
     some = passed_by(Cluster(scenario, trace=False), 700, room=400_000)

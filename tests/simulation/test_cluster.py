@@ -82,7 +82,7 @@ def test_every_failure_is_detected_and_nobody_else_removed(single: bool, loss: f
 
 @pytest.mark.slow
 @pytest.mark.parametrize("peers", [34, 166, 201, 1001])
-def test_groups_beyond_the_walls_of_the_course_s_program_join_completely(peers: int) -> None:
+def test_groups_beyond_the_size_limits_of_the_course_program_join_completely(peers: int) -> None:
     # its ring positions collide from 34 peers on, its member table outgrows a message at 166, at
     # 201 it skips the inserts, and at 1,001 it aborts
     cluster = Cluster(scenario_of(peers, crud_test="DELETE"), trace=False)
@@ -93,7 +93,7 @@ def test_groups_beyond_the_walls_of_the_course_s_program_join_completely(peers: 
     assert_at_rest(cluster)
 
 
-def test_a_peer_whose_join_request_is_lost_asks_again() -> None:
+def test_a_lost_join_request_is_repeated() -> None:
     scenario = scenario_of(10, ticks=200, timeline=(Drop(0, 0.9, until=20),))
     cluster = Cluster(scenario)
     finish(cluster)
@@ -115,7 +115,7 @@ def test_an_introducer_that_restarts_finds_the_group_again() -> None:
     assert (cluster.group.last_seen >= 0).all()
 
 
-def test_an_introducer_that_came_back_alone_is_found() -> None:
+def test_an_introducer_restarted_in_isolation_merges_with_the_group_later() -> None:
     timeline = (Fail(20, 1), Join(60, 3), Fail(90, 2), Partition(100, ((1,), (3,)), 150),
                 Restart(101, 1))  # fmt: skip
     cluster = Cluster(scenario_of(2, ticks=400), actions=timeline)
@@ -135,7 +135,7 @@ def test_without_the_introducer_peers_that_all_restart_find_each_other() -> None
     assert (cluster.group.last_seen[1:, 1:] >= 0).all()
 
 
-def test_a_healed_partition_merges_though_nobody_is_left_who_knew_both_sides() -> None:
+def test_a_healed_partition_merges_even_if_every_peer_restarted_meanwhile() -> None:
     cut = Partition(20, ((1, 2), (3, 4)), 200)
     renewed = [
         done
@@ -166,7 +166,7 @@ def test_a_healed_partition_merges() -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("test", ["CREATE", "READ", "UPDATE", "DELETE"])
 @pytest.mark.parametrize("peers", [1, 2, 3, 4, 5, 6, 7])
-def test_small_groups_degrade_and_come_to_rest(peers: int, test: str) -> None:
+def test_small_groups_create_all_keys_and_converge(peers: int, test: str) -> None:
     for seed in range(3):
         cluster = Cluster(scenario_of(peers, crud_test=test), seed=seed, trace=False)
         events = finish(cluster)
@@ -178,7 +178,7 @@ def test_small_groups_degrade_and_come_to_rest(peers: int, test: str) -> None:
 
 
 @pytest.mark.slow
-def test_stabilisation_copies_what_is_missing_and_nothing_else() -> None:
+def test_stabilisation_makes_exactly_as_many_copies_as_were_lost() -> None:
     for seed in range(10):
         cluster = Cluster(scenario_of(10, crud_test="READ"), seed=seed, trace=False)
         lost = 0
@@ -193,7 +193,7 @@ def test_stabilisation_copies_what_is_missing_and_nothing_else() -> None:
         assert_at_rest(cluster)
 
 
-def test_a_leaving_peer_hands_its_keys_over_before_it_goes() -> None:
+def test_a_leaving_peer_hands_its_keys_over_before_leaving() -> None:
     replicas = Ring(range(1, 11), 3).replicas("k")
     leaves = tuple(Leave(100, peer) for peer in replicas)  # all three at once: nobody else has it
     timeline = (Create(50, "k", "v"), *leaves, Read(150, "k"))
@@ -220,7 +220,7 @@ def test_deleted_keys_stay_deleted_though_a_replica_missed_the_delete() -> None:
     assert_at_rest(cluster)
 
 
-def test_copies_lost_on_the_way_are_made_up_for_though_the_ring_stays_as_it_is() -> None:
+def test_copies_lost_in_transit_are_repaired_without_a_ring_change() -> None:
     cluster = Cluster(
         scenario_of(10, ticks=200, crud_test="CREATE", drop_messages=True,
                  drop_probability=0.3, operation_timeout=2, timeline=(Heal(110),))
@@ -265,7 +265,7 @@ def test_a_create_that_was_refused_never_wins() -> None:
         assert (ends[2].outcome, ends[2].value) == ("success", "acknowledged"), tick
 
 
-def test_an_update_of_a_deleted_key_does_not_bring_it_back() -> None:
+def test_an_update_does_not_resurrect_a_deleted_key() -> None:
     """One replica missed the delete and would accept what the other two refuse."""
     replicas = Ring(range(1, 11), 3).replicas("k")
     others = tuple(peer for peer in range(1, 11) if peer != replicas[2])
@@ -281,7 +281,7 @@ def test_an_update_of_a_deleted_key_does_not_bring_it_back() -> None:
     assert outcomes == ["success", "success", "failure", "failure"]
 
 
-def test_a_delete_and_a_create_in_one_tick_happen_in_that_order() -> None:
+def test_a_delete_and_a_create_in_the_same_tick_keep_their_order() -> None:
     timeline = (
         Create(50, "k", "old"),
         Delete(60, "k", via=9),
@@ -296,7 +296,7 @@ def test_a_delete_and_a_create_in_one_tick_happen_in_that_order() -> None:
 
 
 @pytest.mark.slow
-def test_two_updates_in_one_tick_leave_the_later_one_everywhere() -> None:
+def test_the_later_of_two_updates_in_the_same_tick_wins_on_all_replicas() -> None:
     updates = (Update(100, "k", "first"), Update(100, "k", "second"))
     for seed in range(20):
         scenario = scenario_of(10, ticks=120,
@@ -309,7 +309,7 @@ def test_two_updates_in_one_tick_leave_the_later_one_everywhere() -> None:
 
 
 @pytest.mark.parametrize("value", ["", "a:b", "a::b", "100%d%s%n", "x" * 5000, "läuft 🙂"])
-def test_any_value_survives(value: str) -> None:
+def test_unusual_values_are_read_back_unchanged(value: str) -> None:
     timeline = (Create(50, value or "k", value), Read(60, value or "k"))
     events = finish(Cluster(scenario_of(10, ticks=80), actions=timeline))
     read = [e for e in events if isinstance(e, OperationEnded)][-1]
@@ -355,7 +355,7 @@ def faults(peers: int) -> st.SearchStrategy[list[Action]]:
     work=st.lists(operations, max_size=30),
     data=st.data(),
 )
-def test_whatever_happens_the_cluster_comes_to_rest_when_it_is_over(
+def test_the_cluster_converges_after_random_faults_and_every_operation_ends_once(
     peers: int, seed: int, work: list[Action], data: st.DataObject
 ) -> None:
     timeline = (*data.draw(faults(peers)), *work, Heal(450))
@@ -379,7 +379,7 @@ def test_whatever_happens_the_cluster_comes_to_rest_when_it_is_over(
     loss=st.sampled_from([0.0, 0.1, 0.25]),
     crashes=st.lists(st.tuples(st.integers(0, 5), st.integers(1, 12)), max_size=5),
 )
-def test_no_acknowledged_write_is_lost_while_one_peer_at_a_time_crashes(
+def test_no_acknowledged_write_is_lost_when_crashes_are_far_apart(
     peers: int, seed: int, work: list[Action], loss: float, crashes: list[tuple[int, int]]
 ) -> None:
     """Crashes are 60 ticks apart, time enough for detection and repair."""
@@ -410,7 +410,7 @@ def test_no_acknowledged_write_is_lost_while_one_peer_at_a_time_crashes(
     work=st.lists(operations, min_size=5, max_size=60),
     loss=st.sampled_from([0.0, 0.2]),
 )
-def test_reads_see_every_write_acknowledged_before_they_began(
+def test_a_read_sees_every_write_acknowledged_before_its_start(
     seed: int, work: list[Action], loss: float
 ) -> None:
     timeline = (Drop(50, loss), *work)
@@ -445,7 +445,7 @@ def test_reads_see_every_write_acknowledged_before_they_began(
 # --- the stream of events -----------------------------------------------------------------------
 
 
-def test_the_stream_begins_with_the_run_and_every_tick_ends() -> None:
+def test_events_begin_with_run_started_and_every_tick_has_a_tick_ended() -> None:
     scenario = scenario_of(3, ticks=20)
     events = finish(Cluster(scenario, seed=9))
     first = events[0]
@@ -455,7 +455,7 @@ def test_the_stream_begins_with_the_run_and_every_tick_ends() -> None:
     assert [e.tick for e in events] == sorted(e.tick for e in events)
 
 
-def test_every_message_sent_is_received_lost_or_addressed_to_the_dead() -> None:
+def test_each_tick_receives_as_many_messages_as_the_previous_tick_sent() -> None:
     scenario = scenario_of(10, ticks=150, timeline=(Drop(20, 0.2, until=60),))
     ends = [e for e in finish(Cluster(scenario)) if isinstance(e, TickEnded)]
     assert sum(e.lost for e in ends) > 0

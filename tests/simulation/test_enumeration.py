@@ -15,12 +15,12 @@ from models.enumeration import LONG, PAUSES, broken, main, stories, with_all_nam
         pytest.param("--moves 2", marks=pytest.mark.release),
     ],
 )
-def test_the_newest_rules_keep_their_promises(words):
+def test_the_newest_rules_keep_their_guarantees_in_enumerated_fault_sequences(words):
     assert main(words.split()) == 0
 
 
 @pytest.mark.slow
-def test_two_moves_find_the_hole_of_rules_8():
+def test_enumerating_two_faults_finds_the_consistency_bug_of_rules_8():
     absences = {
         story.absence
         for number, story in enumerate(with_all_names(stories(4, 2, PAUSES)))

@@ -112,7 +112,7 @@ def before(tick: int, events: Iterable[AnyEvent]) -> list[AnyEvent]:
 NEEDED = {"RESTART": "FAIL 3", "RESUME": "PAUSE 3", "HEAL": "DROP 0.5"}
 
 #: Only classes crash within a step; see `nodes/test_steps.py`.
-OF_STORE = [one for one in palette() if not issubclass(VERBS[one.words], StepCrash)]
+OF_STORE = [fault for fault in palette() if not issubclass(VERBS[fault.words], StepCrash)]
 
 every_fault = pytest.mark.parametrize("fault", OF_STORE, ids=lambda fault: fault.name)
 lasting = pytest.mark.parametrize(
@@ -134,7 +134,7 @@ def line_of(fault: FaultForm, until: int | None = None) -> str:
 
 @pytest.mark.slow
 @every_fault
-def test_before_its_tick_all_is_equal_and_afterwards_something_is_not_but_always_the_same(
+def test_a_fault_changes_the_run_deterministically_and_only_from_its_tick(
     fault: FaultForm, without: list[AnyEvent]
 ) -> None:
     lines = [*needed(fault), line_of(fault)]
@@ -145,7 +145,7 @@ def test_before_its_tick_all_is_equal_and_afterwards_something_is_not_but_always
 
 @lasting
 @pytest.mark.slow
-def test_it_is_among_the_faults_in_force_until_its_end(fault: FaultForm) -> None:
+def test_a_lasting_fault_is_listed_as_active_until_its_end(fault: FaultForm) -> None:
     line = line_of(fault, until=END)
     in_force = [[c.line for c in cluster.snapshot().faults] for _, cluster in steps(line)]
     assert in_force == [[line] if tick in WINDOW else [] for tick in range(120)]
@@ -153,7 +153,7 @@ def test_it_is_among_the_faults_in_force_until_its_end(fault: FaultForm) -> None
 
 @pytest.mark.slow
 @lasting
-def test_heal_ends_it(fault: FaultForm) -> None:
+def test_heal_ends_each_lasting_fault(fault: FaultForm) -> None:
     begun, ended = _begun_and_ended(run(line_of(fault), f"AT {END} HEAL"))
     assert (len(begun), len(ended)) == (1, 1)
     assert (begun[0].tick, ended[0].tick) == (BEGIN, END)
@@ -161,7 +161,7 @@ def test_heal_ends_it(fault: FaultForm) -> None:
 
 @pytest.mark.slow
 @lasting
-def test_its_beginning_and_its_end_are_told(fault: FaultForm) -> None:
+def test_a_lasting_fault_emits_fault_began_and_fault_ended(fault: FaultForm) -> None:
     begun, ended = _begun_and_ended(run(line_of(fault, until=END)))
     assert [event.tick for event in begun] == [BEGIN]
     assert [event.tick for event in ended] == [END]
@@ -223,7 +223,7 @@ def test_loss_on_links_loses_about_its_share_there_and_nothing_elsewhere(
 
 
 @pytest.mark.slow
-def test_certain_loss_loses_everything_and_impossible_loss_nothing(
+def test_drop_1_loses_every_message_and_drop_0_loses_none(
     without: list[AnyEvent],
 ) -> None:
     lost = on_the_network(run(f"AT {BEGIN} DROP 1 FROM ALL TO ALL UNTIL {END}"))
@@ -252,11 +252,11 @@ def inside_of(*groups: Iterable[int]) -> set[Link]:
     return {(a, b) for group in groups for a, b in ALL_LINKS if {a, b} <= set(group)}
 
 
-def test_groups_reach_nobody_else_and_those_unnamed_are_one_more() -> None:
+def test_a_partition_isolates_its_groups_and_unnamed_peers_form_another_group() -> None:
     assert reachable("1-3 | 4,5") == inside_of([1, 2, 3], [4, 5], [6, 7, 8, 9, 10])
 
 
-def test_halves_are_of_the_live_members_by_number() -> None:
+def test_partition_halves_splits_the_live_members_by_number() -> None:
     assert reachable("HALVES") == inside_of(range(1, 6), range(6, 11))
     left = reachable("HALVES", "AT 20 FAIL 1", "AT 20 FAIL 2")  # ten less two: 3-6 and 7-10
     assert left <= inside_of([1, 2, 3, 4, 5, 6], [1, 2, 7, 8, 9, 10])
@@ -264,11 +264,11 @@ def test_halves_are_of_the_live_members_by_number() -> None:
 
 
 @pytest.mark.slow
-def test_a_majority_is_one_more_than_half() -> None:
+def test_partition_majority_splits_ten_peers_into_six_and_four() -> None:
     assert reachable("MAJORITY") == inside_of(range(1, 7), range(7, 11))
 
 
-def test_a_bridge_reaches_both_halves() -> None:
+def test_partition_bridge_leaves_a_single_peer_connected_to_both_halves() -> None:
     through = reachable("BRIDGE")
     bridges = [p for p in PEERS if {(p, other) for other in PEERS if other != p} <= through]
     assert len(bridges) == 1
@@ -279,13 +279,13 @@ def test_a_bridge_reaches_both_halves() -> None:
     assert through in (ends, other)
 
 
-def test_in_a_ring_each_reaches_a_majority_of_its_own() -> None:
+def test_partition_ring_gives_each_peer_a_different_majority() -> None:
     through = reachable("RING")
     reach = {peer: {peer} | {b for a, b in through if a == peer} for peer in PEERS}
     assert all((b, a) in through for a, b in through)
     assert all(len(seen) >= 6 for seen in reach.values())
     assert all(len(seen) < 10 for seen in reach.values())
-    assert all(one != other for one, other in combinations(reach.values(), 2))
+    assert all(first != other for first, other in combinations(reach.values(), 2))
 
 
 # --- messages that arrive later, twice, or in another order --------------------------------------
@@ -339,7 +339,7 @@ def test_duplication_adds_copies_and_changes_nothing_else(without: list[AnyEvent
     ]
 
 
-def test_what_arrives_twice_counts_once(without: list[AnyEvent]) -> None:
+def test_duplicated_messages_change_neither_suspicions_nor_copies(without: list[AnyEvent]) -> None:
     """Beliefs, operations and copies are those of a run without duplicates."""
     told = (MessagesSent, FaultBegan, FaultEnded)
     facts = [MembersSuspected, CopyStored, CopyDropped]
@@ -348,7 +348,7 @@ def test_what_arrives_twice_counts_once(without: list[AnyEvent]) -> None:
         assert of(kind, events) == of(kind, without), told
 
 
-def test_some_are_duplicated_with_a_probability() -> None:
+def test_duplicate_copies_about_the_given_share_of_messages() -> None:
     messages = on_the_network(run(f"AT {BEGIN} DUPLICATE 0.3 FROM 3 TO OTHERS UNTIL {END}"))
     copies = [message for message in messages if message.copy]
     originals = [m for m in messages if not m.copy and m.link[0] == 3 and m.tick in WINDOW]
@@ -364,7 +364,7 @@ def test_reordering_lets_the_same_messages_arrive_in_the_same_ticks(
     assert what(messages, BEGIN) == what(sent(without), BEGIN)
 
 
-def test_a_clogged_link_holds_everything_and_lets_it_go_at_once() -> None:
+def test_a_clogged_link_holds_all_messages_and_releases_them_together() -> None:
     events = run(f"AT {BEGIN} CLOG FROM 3 TO OTHERS UNTIL {END}")
     clogged = [m for m in sent(events) if m.tick in WINDOW and m.link[0] == 3 != m.link[1]]
     assert {(message.fate, message.arrival) for message in clogged} == {(HELD, -1)}
@@ -388,7 +388,7 @@ def test_a_flapping_peer_is_cut_off_and_back_in_turn() -> None:
 
 
 @pytest.mark.slow
-def test_a_paused_peer_sends_nothing_and_takes_all_that_waits_when_it_goes_on() -> None:
+def test_a_paused_peer_sends_nothing_and_receives_held_messages_on_resuming() -> None:
     events = run(f"AT {BEGIN} PAUSE 3 UNTIL {END}")
     messages = sent(events)
     assert not [m for m in messages if m.link[0] == 3 and m.tick in WINDOW]
@@ -415,7 +415,7 @@ def test_resume_ends_a_pause() -> None:
     assert sent(paused) == sent(until)
 
 
-def test_a_slow_peer_takes_a_turn_every_so_many_ticks() -> None:
+def test_a_slow_peer_takes_a_turn_only_at_the_given_interval() -> None:
     messages = sent(run(f"AT {BEGIN} SLOW 3 EVERY 4 UNTIL {END}"))
     turns = {m.tick for m in messages if m.link[0] == 3 and m.layer == "membership"}
     inside = sorted(turns & set(WINDOW))
@@ -424,7 +424,7 @@ def test_a_slow_peer_takes_a_turn_every_so_many_ticks() -> None:
     assert set(range(END, 120)) <= turns
 
 
-def test_churn_crashes_somebody_every_so_many_ticks_and_restarts_him_as_many_later() -> None:
+def test_churn_crashes_a_peer_each_period_and_restarts_the_peer_a_period_later() -> None:
     events = run(f"AT {BEGIN} CHURN EVERY 5 UNTIL {END}")
     failed = [(event.tick, event.peer) for event in of(PeerFailed, events)]
     assert [tick for tick, _ in failed] == [60, 65, 70, 75]
@@ -434,7 +434,7 @@ def test_churn_crashes_somebody_every_so_many_ticks_and_restarts_him_as_many_lat
 
 
 @pytest.mark.parametrize("keep", [True, False])
-def test_a_restart_keeps_the_store_or_loses_it(keep: bool) -> None:
+def test_a_restart_keeps_the_store_only_with_keep(keep: bool) -> None:
     def held_by_4(events: Iterable[AnyEvent]) -> dict[str, object]:
         copies: dict[str, object] = {}
         for event in events:
@@ -456,7 +456,7 @@ def test_a_restart_keeps_the_store_or_loses_it(keep: bool) -> None:
 # --- together ------------------------------------------------------------------------------------
 
 
-def test_heal_ends_all_that_is_in_force_and_leaves_the_dead_alone() -> None:
+def test_heal_ends_all_active_faults_but_restarts_no_crashed_peer() -> None:
     lines = [f"AT {BEGIN} {words}" for words in (
         "FAIL 2", "PAUSE 3", "SLOW 4 EVERY 3", "FLAP 5 DOWN 3 UP 3", "CHURN EVERY 50", "DROP 0.2",
         "DROP 0.5 FROM 6 TO 7", "CUT FROM 6 TO 8", "PARTITION 9", "DELAY 2", "DUPLICATE 0.5",
@@ -473,7 +473,7 @@ def test_heal_ends_all_that_is_in_force_and_leaves_the_dead_alone() -> None:
     assert all(arrives_at_once(message) for message in sent(events) if message.tick >= END)
 
 
-def test_a_message_is_gone_if_one_of_several_faults_stops_it() -> None:
+def test_a_cut_message_is_neither_delayed_nor_duplicated() -> None:
     messages = on_the_network(
         run(
             f"AT {BEGIN} CUT FROM 3 TO OTHERS UNTIL {END}",
@@ -487,7 +487,7 @@ def test_a_message_is_gone_if_one_of_several_faults_stops_it() -> None:
 
 
 @pytest.mark.slow
-def test_faults_on_other_links_do_not_change_the_luck_of_these() -> None:
+def test_a_fault_on_another_link_does_not_change_which_messages_are_lost() -> None:
     """Loss draws by message, so what is sent in the first tick fares the same."""
     alone = on_the_network(run(f"AT {BEGIN} DROP 0.5 FROM 3 TO OTHERS UNTIL {END}"))
     both = on_the_network(

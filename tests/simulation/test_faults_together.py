@@ -151,7 +151,9 @@ def assert_the_counts_of_a_tick_add_up(events: list[AnyEvent]) -> None:
 @pytest.mark.slow
 @settings(max_examples=50)
 @given(timelines())
-def test_the_network_keeps_account(timeline: list[Action]) -> None:
+def test_every_message_and_fault_is_accounted_for_under_combined_faults(
+    timeline: list[Action],
+) -> None:
     events, cluster = run(timeline)
     assert_each_message_arrives_once_or_never_and_after_its_tick(events)
     assert_what_nobody_watches_happens_all_the_same(timeline, events, cluster)

@@ -76,26 +76,28 @@ def play(monkeypatch):
 
 def test_a_host_gets_the_turns_of_a_tick_in_one_call_and_faults_apply_to_its_messages(play):
     cluster, _ = play("AT 29 CUT FROM 1 TO 3 UNTIL 33", "AT 30 CREATE k v VIA 1")
-    assert [one for one in cluster._host.exchanges if one[0] > 30] == [(31, [1, 2, 4])]
+    assert [call for call in cluster._host.exchanges if call[0] > 30] == [(31, [1, 2, 4])]
     [key] = cluster.snapshot().keys
     assert (key.key, key.value, key.holders) == ("k", "v", [1, 2, 4])
 
 
-def test_an_operation_that_it_does_not_declare_is_rejected(play):
+def test_an_operation_not_declared_by_the_host_is_rejected(play):
     _, events = play("AT 30 READ k")
-    assert [one.reason for one in events if isinstance(one, ActionRejected)] == [
+    assert [event.reason for event in events if isinstance(event, ActionRejected)] == [
         "The node all has no handler read."
     ]
 
 
-def test_a_peer_that_it_reports_as_crashed_is_down_from_that_tick_on(play):
+def test_a_peer_reported_as_crashed_by_the_host_fails_in_the_same_tick(play):
     cluster, events = play("AT 30 CREATE k boom VIA 1")
-    assert [(one.tick, one.peer) for one in events if isinstance(one, PeerFailed)] == [(31, 2)]
+    assert [(event.tick, event.peer) for event in events if isinstance(event, PeerFailed)] == [
+        (31, 2)
+    ]
     assert [peer.known_by for peer in cluster.snapshot().peers] == [2, 0, 2, 2]
 
 
 @pytest.mark.parametrize("can_be_copied", [True, False])
-def test_it_declares_whether_checkpoints_are_made(play, can_be_copied):
+def test_checkpoints_are_made_only_if_the_host_can_be_copied(play, can_be_copied):
     cluster, checkpoints = play("AT 30 CREATE k v", until=50)[0], Checkpoints()
     cluster.capabilities = cluster.capabilities._replace(can_be_copied=can_be_copied)
     checkpoints.save(cluster)

@@ -34,6 +34,6 @@ def test_playing_and_rerunning_give_the_same_events(until, ticks):
     assert len(yields) == ticks
 
 
-def test_an_action_can_be_left_out():
+def test_an_injected_action_can_be_left_out_of_a_run():
     without = state_hash(RUN.play(without=[CRASH]))
     assert without == state_hash(RUN.without_last_action().play()) != state_hash(RUN.play())

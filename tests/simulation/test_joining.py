@@ -26,7 +26,7 @@ def complete_after(cluster: Cluster) -> int:
 @pytest.mark.parametrize(
     ("starts", "ticks"), [(1, [0, 1, 2, 3, 4]), (2, [0, 0, 1, 1, 2]), (5, [0] * 5), (99, [0] * 5)]
 )
-def test_peers_start_in_order_so_many_per_tick(starts: int, ticks: list[int]) -> None:
+def test_peers_start_in_order_according_to_starts_per_tick(starts: int, ticks: list[int]) -> None:
     cluster = Cluster(scenario_of(5, ticks=10, starts_per_tick=starts))
     started = [
         (event.peer, event.tick, event.starts_group)
@@ -56,7 +56,7 @@ def test_two_hundred_at_once_join_though_messages_are_lost(loss: float) -> None:
         assert complete(cluster)
 
 
-def test_a_crowd_whose_introducer_crashes_before_it_answers_joins_when_it_is_back() -> None:
+def test_peers_join_after_the_restart_of_an_introducer_that_crashed_before_replying() -> None:
     timeline = (Fail(1, 1), Restart(30, 1))
     scenario = scenario_of(50, ticks=400, starts_per_tick=50, timeline=timeline)
     cluster = Cluster(scenario, trace=False)
@@ -66,7 +66,7 @@ def test_a_crowd_whose_introducer_crashes_before_it_answers_joins_when_it_is_bac
 
 
 @pytest.mark.slow
-def test_a_fast_group_settles_sooner_and_its_lines_are_checked_accordingly() -> None:
+def test_timeline_validation_takes_starts_per_tick_into_account() -> None:
     text = "MAX_NNB: 1000\nTICKS: 200\nAT 1 FAIL 1000\n"
     with pytest.raises(ScenarioError, match="peer 1000 only starts at tick 249"):
         parse_scenario(text, "slow")
@@ -74,7 +74,7 @@ def test_a_fast_group_settles_sooner_and_its_lines_are_checked_accordingly() -> 
     assert Cluster(fast).ticks == 200
 
 
-def test_a_waiting_peer_says_when_it_starts() -> None:
+def test_joining_a_waiting_peer_is_rejected_with_its_start_tick() -> None:
     cluster = Cluster(scenario_of(6, starts_per_tick=2), actions=[Join(0, 6)])
     reasons = [getattr(event, "reason", "") for event in cluster.step()]
     assert "Peer 6 starts by itself at tick 2." in reasons

@@ -111,16 +111,16 @@ class Told:
 
 
 @pytest.mark.parametrize("name", BROKEN)
-def test_what_was_confirmed_stays_and_what_failed_never_was(name: str) -> None:
+def test_confirmed_writes_persist_and_failed_writes_are_never_read(name: str) -> None:
     text, told = BROKEN[name][0], Told()
     scenario = parse_scenario(text, "promise")
     run(scenario, observers=[told], trace=False)
     assert told.ends == BROKEN[name][1]
-    standing = {one.name: one.violated_at for one in judge_run(scenario, scenario.seed)}
+    standing = {verdict.name: verdict.violated_at for verdict in judge_run(scenario, scenario.seed)}
     assert standing["consistency"] is standing["durability"] is None
 
 
 @pytest.mark.slow
-def test_several_positions_of_a_peer_change_nothing_about_it() -> None:
+def test_hunt_finds_no_violation_with_virtual_nodes() -> None:
     spread = parse_scenario("MAX_NNB: 10\nTICKS: 200\nVIRTUAL_NODES: 4\n", "spread")
     assert [*hunt(RandomSchedules(spread), schedules=28)] == []

@@ -44,7 +44,7 @@ def write(*files: str) -> None:
         (["gossip/dbg.log"], "gossip", EXAMPLE, "for your own, write gossip/"),
     ],
 )
-def test_a_path_is_the_users_and_a_word_with_two_meanings_says_which(files, given, taken, remark):
+def test_look_up_treats_paths_as_user_files_and_notes_ambiguous_names(files, given, taken, remark):
     write(*files)
     named = look_up(given)
     assert named.path == Path(taken)
@@ -52,14 +52,16 @@ def test_a_path_is_the_users_and_a_word_with_two_meanings_says_which(files, give
     assert look_up(named.word).path == named.path
 
 
-def test_a_shipped_scenario_that_the_users_file_hides_is_named_by_its_path():
+def test_a_shipped_scenario_shadowed_by_a_user_file_is_named_by_its_path():
     assert shipped_scenario("read").word == "read"
     write("read/MP1Node.cpp")
     assert look_up(shipped_scenario("read").word).path == READ
 
 
 @pytest.mark.parametrize("command", ["run", "verify", "grade", "hunt --schedules 1"])
-def test_the_shell_and_the_library_say_what_was_taken(command, invoke, caplog, monkeypatch):
+def test_commands_and_library_report_how_an_ambiguous_name_was_resolved(
+    command, invoke, caplog, monkeypatch
+):
     monkeypatch.setattr("ringscope.cli.run.first_difference", lambda *_: None)
     monkeypatch.setattr("ringscope.cli.run.run_twice", lambda *_: [])
     write("churn")
@@ -69,7 +71,7 @@ def test_the_shell_and_the_library_say_what_was_taken(command, invoke, caplog, m
 
 
 @pytest.mark.parametrize("words", ["grade gossip/", "grade read --node store/", "run ./read"])
-def test_a_folder_that_cannot_play_does_not_get_the_points_of_the_example(words, invoke):
+def test_an_unusable_path_is_refused_instead_of_running_the_shipped_example(words, invoke):
     write("gossip/notes.txt", "store/notes.txt")
     result = invoke(*words.split())
     assert (result.exit_code, result.stdout) == (2, "")
@@ -82,7 +84,7 @@ def test_the_library_never_takes_a_users_folder_for_a_shipped_node():
 
 
 @pytest.mark.parametrize("file", ["my run.conf", "-x.conf", "it's.conf"])
-def test_a_command_has_the_whole_name(file, invoke):
+def test_the_command_line_of_a_run_name_reproduces_the_run(file, invoke):
     write(file)
     shutil.copy(NODES_DIR / "store.py", "my store.py")
     name = RunName.parse(file, "my store.py", membership="all_to_all", seed=0)
@@ -105,7 +107,7 @@ def test_every_command_refuses_an_unknown_membership(command, invoke):
     assert (result.exit_code, "MEMBERSHIP" in result.stderr) == (2, True)
 
 
-def test_a_membership_cannot_bring_lines_with_it():
+def test_a_membership_value_cannot_inject_scenario_lines():
     with pytest.raises(rs.ScenarioError, match="MEMBERSHIP"):
         rs.load("read", membership="gossip\nAT 5 FAIL 1")
 
@@ -125,10 +127,10 @@ def test_an_option_that_cannot_apply_is_refused(command, option, invoke):
     assert result.stderr.endswith(f"; leave out {option.split()[0]}\n")
 
 
-def test_the_course_tests_get_what_was_varied_in_a_nodes_own_scenario():
+def test_course_tests_inherit_settings_overridden_in_the_scenario_of_a_node():
     varied = {"membership": "all_to_all", "rules": 8, "seed": 3, "fanout": 2}
     tests = scenarios_to_grade([rs.load("store", **varied)])
-    assert [one.name for one in tests] == ["create", "delete", "read", "update"]
+    assert [scenario.name for scenario in tests] == ["create", "delete", "read", "update"]
     assert rs.run(tests[0]).id == rs.run("create", node="store", **varied).id
 
 

@@ -24,32 +24,32 @@ def answered_share(rules):
 
 
 @pytest.mark.slow
-def test_the_first_stories_are_answered():
+def test_the_first_30_random_scenarios_do_not_end_unanswered():
     sums, silent = measure(range(30), NEWEST_RULES)
     assert (silent, sums["answered"] > 20) == ([], True)
 
 
 @pytest.mark.slow
-def test_no_story_ends_in_silence_but_for_the_exception():
+def test_no_random_scenario_ends_unanswered_unless_exempt():
     sums, silent = measured(NEWEST_RULES)
     assert silent == []
     assert 0 < sums["exception"] < 0.2 * len(SEEDS)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("rules", [one for one in RULES if one >= 10])
-def test_later_rules_answer_as_much_as_any_since_rules_8(rules):
+@pytest.mark.parametrize("rules", [number for number in RULES if number >= 10])
+def test_later_rules_answer_as_many_operations_as_any_since_rules_8(rules):
     assert answered_share(rules) >= max(map(answered_share, range(8, rules))) - TOLERANCE
 
 
 @pytest.mark.slow
-def test_both_measures_would_have_caught_rules_9():
+def test_availability_measures_detect_the_regression_of_rules_9():
     assert len(measured(9)[1]) > 10
     assert answered_share(9) < answered_share(8) - TOLERANCE
 
 
 @pytest.mark.release
-def test_no_further_story_ends_in_silence_or_breaks_a_guarantee():
+def test_further_random_scenarios_neither_end_unanswered_nor_break_a_guarantee():
     seeds = range(len(SEEDS), 300)
     assert measure(seeds, NEWEST_RULES)[1] == []
     for scenario in (Story(seed).scenario(NEWEST_RULES) for seed in seeds):

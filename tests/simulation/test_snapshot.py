@@ -38,27 +38,27 @@ def age(cluster: Cluster, observer: int, member: int) -> int:
 
 
 def worst(cluster: Cluster, observers: range, members: range) -> int:
-    up = [one for one in observers if cluster.group.state[one] != DOWN]
-    ages = [age(cluster, one, other) for one in up for other in members if one != other]
+    up = [peer for peer in observers if cluster.group.state[peer] != DOWN]
+    ages = [age(cluster, peer, other) for peer in up for other in members if peer != other]
     return max(ages, default=0) if up else NOT_LISTED
 
 
 @pytest.mark.parametrize("peers", [1, 12, 70])
-def test_it_counts_who_lists_and_suspects_whom(peers: int) -> None:
+def test_a_snapshot_counts_the_peers_listing_and_suspecting_each_peer(peers: int) -> None:
     for cluster in moments(max(peers, 6)):
         everyone = range(cluster.size)
         for member, view in enumerate(cluster.snapshot().peers):
             ages = [age(cluster, other, member) for other in everyone if other != member]
-            listed = [one for one in ages if one != NOT_LISTED]
+            listed = [ticks for ticks in ages if ticks != NOT_LISTED]
             assert view.known_by == len(listed)
-            assert view.suspected_by == sum(one > cluster.scenario.t_fail for one in listed)
+            assert view.suspected_by == sum(ticks > cluster.scenario.t_fail for ticks in listed)
 
 
 @pytest.mark.parametrize(
     ("peers", "most", "side"), [(12, 12, 12), (12, 5, 4), (13, 4, 4), (130, 7, 7), (70, 30, 24)]
 )
 @pytest.mark.slow
-def test_ages_show_the_worst_of_each_block_of_live_observers_and_others(
+def test_each_cell_of_the_age_matrix_shows_the_oldest_heartbeat_in_its_block(
     peers: int, most: int, side: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(snapshots, "AGES_SIDE", most)
@@ -74,7 +74,9 @@ def test_ages_show_the_worst_of_each_block_of_live_observers_and_others(
                 assert cell == worst(cluster, observers, members), (cluster.tick, row, column)
 
 
-def test_of_much_gossip_only_a_part_is_listed(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_snapshot_samples_gossip_messages_above_the_limit(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(snapshots, "GOSSIP_SHOWN", 10)
     cluster = moments(12)[3]
     messages = cluster.snapshot().messages
@@ -85,7 +87,7 @@ def test_of_much_gossip_only_a_part_is_listed(monkeypatch: pytest.MonkeyPatch) -
     assert len(messages.kinds) == len(messages.targets) == len(messages.fates) == 9
 
 
-def test_who_stands_still_believes_what_it_believed() -> None:
+def test_the_member_list_of_a_paused_peer_does_not_age() -> None:
     cluster = Cluster(parse_scenario("MAX_NNB: 6\nAT 50 FAIL 4\nAT 53 PAUSE 3", "paused"))
     before = after = cluster.snapshot()
     while cluster.tick < 59:
@@ -103,16 +105,16 @@ def test_who_stands_still_believes_what_it_believed() -> None:
 
 
 @pytest.mark.parametrize(("virtual_nodes", "places"), [(1, 0), (4, 4)])
-def test_peers_with_several_places_on_the_ring_name_them(virtual_nodes: int, places: int) -> None:
+def test_a_snapshot_lists_the_positions_of_virtual_nodes(virtual_nodes: int, places: int) -> None:
     text = f"MAX_NNB: 10\nVIRTUAL_NODES: {virtual_nodes}\n"
     seen = Cluster(parse_scenario(text, "places"), trace=False).snapshot()
     assert seen.places is not None
-    assert [len(one) for one in seen.places] == [places] * 10 * (places > 0)
+    assert [len(positions) for positions in seen.places] == [places] * 10 * (places > 0)
     for peer, (first, *_) in zip(seen.peers, seen.places, strict=False):
         assert first == pytest.approx(peer.position, abs=1e-4)
 
 
-def test_too_many_places_are_not_named() -> None:
+def test_a_snapshot_omits_positions_when_there_are_too_many_virtual_nodes() -> None:
     text = "MAX_NNB: 10\nVIRTUAL_NODES: 256\n"
     assert Cluster(parse_scenario(text, "places"), trace=False).snapshot().places is None
 
@@ -126,15 +128,15 @@ def snapshots_of(lines: str, ticks: int) -> list[snapshots.Snapshot]:
     return found
 
 
-def test_a_stale_copy_has_its_own_value() -> None:
+def test_a_snapshot_shows_the_values_of_stale_copies() -> None:
     lines = "AT 100 PARTITION 1-5 | 6-10\nAT 140 UPDATE coffee white VIA 9"
     [key] = snapshots_of(lines, 150)[-1].keys
     assert (key.value, key.stale, key.stale_values) == ("white", [1, 4, 5], ("black",) * 3)
 
 
-def test_a_repair_leads_from_a_holder_to_the_new_replica_and_a_write_is_none() -> None:
+def test_a_snapshot_shows_repairs_from_holder_to_new_replica_but_not_for_writes() -> None:
     all_ticks = snapshots_of("AT 70 UPDATE coffee white VIA 1\nAT 100 FAIL 6", 140)
-    repairs = {repair for one in all_ticks for repair in one.repairs}
-    assert {(one.key, one.target) for one in repairs} == {("coffee", 4)}
-    assert {one.source for one in repairs} <= {1, 9}
-    assert not any(one.repairs for one in all_ticks[:100])
+    repairs = {repair for snapshot in all_ticks for repair in snapshot.repairs}
+    assert {(repair.key, repair.target) for repair in repairs} == {("coffee", 4)}
+    assert {repair.source for repair in repairs} <= {1, 9}
+    assert not any(snapshot.repairs for snapshot in all_ticks[:100])

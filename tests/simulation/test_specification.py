@@ -54,7 +54,7 @@ BUGS = {
 }
 
 
-def test_the_page_names_exactly_the_invariants_that_are_checked():
+def test_the_protocol_page_lists_exactly_the_checked_invariants():
     section = PAGE[PAGE.index("## Invariants") : PAGE.index("## Limits")]
     assert {*re.findall(r"^\| `([a-z-]+)` \|", section, re.MULTILINE)} == {*INVARIANTS} == {*BUGS}
 
@@ -66,7 +66,9 @@ def test_a_planted_bug_violates_the_invariant(name):
     plan = RandomSchedules(quiet_scenario(), faults=[faults])
     schedules = (plan.schedule(number)[:2] for number in range(60))
     with planted(change):
-        found = (one for one in schedules if name in judge.judge_with_invariants(*one).broken())
+        found = (
+            drawn for drawn in schedules if name in judge.judge_with_invariants(*drawn).broken()
+        )
         schedule = next(found, None)
     assert schedule is not None
     assert judge.judge_with_invariants(*schedule).broken() == set()
@@ -96,7 +98,7 @@ def test_the_only_confirmed_write_survives_a_partition(name):
 
 
 @pytest.mark.parametrize("name", BROKE_RULES_10)
-def test_rules_10_lose_that_write_as_they_did_in_release_0_11(name):
+def test_rules_10_lose_the_confirmed_write_as_in_release_0_11(name):
     read, final_state = BROKE_RULES_10[name]
     assert results(load(name, rules=10))[-1] != read
     assert state_hash(run(load(name, rules=10), trace=False)) == final_state
@@ -115,11 +117,11 @@ LIMITS = [("old", "split"), ("old", "all-leaving"), ("failure", "all-leaving")]
 
 
 @pytest.mark.parametrize(("text", "limit"), [*zip(EXAMPLES, LIMITS, strict=True)], ids=range(3))
-def test_an_example_of_a_limit_loses_a_write_and_the_search_exempts_it(text, limit):
+def test_a_documented_limit_example_loses_a_write_and_is_exempt(text, limit):
     (read, exemption), scenario, exempted = limit, parse_scenario(text, "limit"), []
     assert results(scenario)[-1] == read
     assert first_violation(scenario, scenario.seed, on_excused=exempted.extend) is None
-    assert {one.excuse_name for one in exempted if one.key} == {exemption}
+    assert {violation.excuse_name for violation in exempted if violation.key} == {exemption}
     assert judge.judge_with_invariants(scenario).broken() == set()
 
 
@@ -136,6 +138,6 @@ def test_a_wrong_clock_can_outrank_the_only_write_behind_a_partition(skew, read)
 
 
 @pytest.mark.parametrize("verb", ["SKEW", "CUT", "refused"])
-def test_the_contested_copy_wins_only_with_all_three_causes(verb):
+def test_the_contested_copy_wins_only_with_skew_cut_and_refused_write_together(verb):
     lines = [line for line in EXAMPLES[0].splitlines() if verb not in line]
     assert results(parse_scenario("\n".join(lines), "limit"))[-1] == "new"

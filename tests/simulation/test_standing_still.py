@@ -43,7 +43,7 @@ OTHER = next(peer for peer in range(1, 11) if peer not in REPLICAS)
 # --- standing still ------------------------------------------------------------------------------
 
 
-def test_a_short_pause_goes_unnoticed_and_a_long_one_is_mended() -> None:
+def test_only_a_long_pause_removes_a_peer_and_the_lists_recover_afterwards() -> None:
     _, events = play("AT 60 PAUSE 3 UNTIL 66")
     assert not [e for e in events if isinstance(e, MembersRemoved)]
     cluster, events = play("AT 60 PAUSE 3 UNTIL 120")
@@ -53,7 +53,7 @@ def test_a_short_pause_goes_unnoticed_and_a_long_one_is_mended() -> None:
     assert_everybody_lists_everybody(cluster)
 
 
-def test_a_paused_peer_coordinates_nothing_and_chance_passes_it_by() -> None:
+def test_a_paused_peer_is_never_a_coordinator() -> None:
     reads = ["AT 70 READ k"] * 60
     _, events = play("AT 60 PAUSE 3", *reads, "AT 71 READ k VIA 3", "AT 72 RESUME 4")
     coordinators = {e.coordinator for e in events if isinstance(e, OperationStarted)}
@@ -65,7 +65,7 @@ def test_a_paused_peer_coordinates_nothing_and_chance_passes_it_by() -> None:
     ]
 
 
-def test_a_crash_ends_a_pause_and_loses_what_waited() -> None:
+def test_a_crash_ends_a_pause_and_drops_the_held_messages() -> None:
     cluster, events = play("AT 60 PAUSE 3", "AT 70 FAIL 3", "AT 75 RESTART 3")
     ended = [(e.tick, str(e.fault)) for e in events if isinstance(e, FaultEnded)]
     assert ended == [(70, "AT 60 PAUSE 3")]
@@ -73,7 +73,7 @@ def test_a_crash_ends_a_pause_and_loses_what_waited() -> None:
     assert_everybody_lists_everybody(cluster)
 
 
-def test_a_peer_paused_as_it_starts_joins_when_it_goes_on() -> None:
+def test_a_peer_paused_at_its_start_joins_after_resuming() -> None:
     _, events = play("AT 60 FAIL 3", "AT 100 RESTART 3", "AT 100 PAUSE 3 UNTIL 130")
     joined = {
         (e.tick, observer)
@@ -89,7 +89,7 @@ def test_a_peer_paused_as_it_starts_joins_when_it_goes_on() -> None:
 
 
 @pytest.mark.parametrize("every", [2, 5, 7])
-def test_a_slow_peer_joins_and_has_its_lost_requests_repeated(every: int) -> None:
+def test_a_slow_peer_joins_and_coordinates_a_write(every: int) -> None:
     cluster, events = play(
         "AT 60 FAIL 3", "AT 100 RESTART 3", f"AT 101 SLOW 3 EVERY {every}",
         "AT 160 CREATE k v VIA 3", ticks=220,
@@ -99,7 +99,7 @@ def test_a_slow_peer_joins_and_has_its_lost_requests_repeated(every: int) -> Non
     assert end.outcome == "success"
 
 
-def test_a_pause_in_the_middle_of_an_operation_only_delays_it() -> None:
+def test_an_operation_succeeds_late_if_its_coordinator_is_paused() -> None:
     _, events = play(f"AT 60 CREATE k v VIA {OTHER}", f"AT 61 PAUSE {OTHER} UNTIL 66")
     (end,) = [e for e in events if isinstance(e, OperationEnded)]
     assert (end.tick, end.outcome) == (68, "success")
@@ -116,7 +116,7 @@ def values(cluster: Cluster) -> dict[int, str | None]:
     }
 
 
-def test_a_kept_disk_comes_back_as_it_was_and_no_log_tells() -> None:
+def test_restart_keep_restores_copies_without_debug_log_lines() -> None:
     lines = [f"AT 50 CREATE k v VIA {OTHER}"]
     for peer in REPLICAS:
         lines += [f"AT 60 FAIL {peer}", f"AT 64 RESTART {peer} KEEP"]
@@ -130,7 +130,7 @@ def test_a_kept_disk_comes_back_as_it_was_and_no_log_tells() -> None:
     assert not log.lines
 
 
-def test_without_keeping_it_a_disk_is_gone_even_for_a_later_restart() -> None:
+def test_a_disk_lost_in_a_restart_is_not_restored_by_a_later_keep() -> None:
     lines = [f"AT 50 CREATE k v VIA {OTHER}"]
     for peer in REPLICAS:
         lines += [f"AT 60 FAIL {peer}", f"AT 64 RESTART {peer}"]
@@ -143,7 +143,7 @@ def test_without_keeping_it_a_disk_is_gone_even_for_a_later_restart() -> None:
 @pytest.mark.parametrize("peer", REPLICAS)
 @pytest.mark.parametrize(("write", "newest"), [("UPDATE k new", "new"), ("DELETE k", None)])
 @pytest.mark.slow
-def test_an_old_disk_neither_beats_a_newer_write_nor_revives_what_was_deleted(
+def test_an_old_disk_neither_overrides_a_newer_write_nor_revives_a_deleted_key(
     write: str, newest: str | None, peer: int, gone: int
 ) -> None:
     cluster, events = play(
@@ -164,7 +164,7 @@ def test_an_old_disk_neither_beats_a_newer_write_nor_revives_what_was_deleted(
 # --- churn ---------------------------------------------------------------------------------------
 
 
-def test_churn_crashes_and_returns_one_peer_at_a_time() -> None:
+def test_churn_restarts_each_peer_when_the_next_peer_crashes() -> None:
     cluster, events = play("AT 60 CHURN EVERY 20 UNTIL 121", ticks=260)
     failed = [(e.tick, e.peer) for e in events if isinstance(e, PeerFailed)]
     started = [(e.tick, e.peer) for e in events if isinstance(e, PeerStarted) and e.tick > 50]
@@ -173,7 +173,7 @@ def test_churn_crashes_and_returns_one_peer_at_a_time() -> None:
     assert_everybody_lists_everybody(cluster)
 
 
-def test_healed_churn_brings_nobody_back() -> None:
+def test_healing_churn_does_not_restart_the_crashed_peer() -> None:
     cluster, events = play("AT 60 CHURN EVERY 20", "AT 90 HEAL")
     failed = [e.peer for e in events if isinstance(e, PeerFailed)]
     assert len(failed) == 2

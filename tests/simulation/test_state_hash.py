@@ -53,27 +53,27 @@ def busy() -> Cluster:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", shipped())
-def test_two_runs_of_the_same_are_in_the_same_state_at_every_tick(name: str) -> None:
+def test_traced_and_untraced_runs_have_the_same_state_hashes(name: str) -> None:
     """One with the events about messages, one without: watching changes nothing."""
     scenario = load_scenario(shipped()[name])
-    one, two = Cluster(scenario), Cluster(scenario, trace=False)
+    traced, untraced = Cluster(scenario), Cluster(scenario, trace=False)
     hashes = set()
     every = 1 if name == "churn" else 40
-    while not one.finished and one.tick < 320:
-        one.step()
-        two.step()
-        if one.tick % every == 0:
-            assert state_hash(one) == state_hash(two), one.tick
-            hashes.add(state_hash(one))
-    assert len(hashes) == one.tick // every, "the clock alone tells them apart"
+    while not traced.finished and traced.tick < 320:
+        traced.step()
+        untraced.step()
+        if traced.tick % every == 0:
+            assert state_hash(traced) == state_hash(untraced), traced.tick
+            hashes.add(state_hash(traced))
+    assert len(hashes) == traced.tick // every, "the clock alone tells them apart"
 
 
 @pytest.mark.slow
-def test_done_by_hand_or_written_it_is_the_same_state() -> None:
+def test_injected_and_written_actions_give_the_same_state_hash() -> None:
     lines = [line for line in BUSY.splitlines() if line.startswith("AT")]
     keys = "\n".join(line for line in BUSY.splitlines() if not line.startswith("AT"))
     by_hand = Cluster(parse_scenario(keys, "busy"))
-    actions = {action.tick: action for action in (parse_line(one, 11) for one in lines)}
+    actions = {action.tick: action for action in (parse_line(line, 11) for line in lines)}
     written = Cluster(parse_scenario(BUSY, "busy"))
     while by_hand.tick < 120:
         if action := actions.get(by_hand.tick):
@@ -95,7 +95,7 @@ print(state_hash(cluster))
 
 
 @pytest.mark.slow
-def test_it_is_the_same_in_every_process(busy: Cluster) -> None:
+def test_the_state_hash_is_the_same_in_every_process(busy: Cluster) -> None:
     for salt in ("1", "2"):
         there = subprocess.run(
             [sys.executable, "-c", ELSEWHERE.format(text=BUSY)],
@@ -107,12 +107,12 @@ def test_it_is_the_same_in_every_process(busy: Cluster) -> None:
         assert there.stdout.strip() == state_hash(busy)
 
 
-def test_what_is_still_to_come_is_no_part_of_it() -> None:
+def test_future_actions_do_not_affect_the_state_hash() -> None:
     scenario = parse_scenario("MAX_NNB: 5\nAT 20 FAIL 3\n", "x")
     other = parse_scenario("MAX_NNB: 5\nAT 25 FAIL 3\n", "y")
-    one, two = Cluster(scenario), Cluster(other)
-    assert state_hash(at(one, 20)) == state_hash(at(two, 20))
-    assert state_hash(at(one, 21)) != state_hash(at(two, 21))
+    early, late = Cluster(scenario), Cluster(other)
+    assert state_hash(at(early, 20)) == state_hash(at(late, 20))
+    assert state_hash(at(early, 21)) != state_hash(at(late, 21))
 
 
 # --- another state -------------------------------------------------------------------------------
@@ -147,14 +147,16 @@ def asked(cluster: Cluster) -> KeyValueNode:
 
 
 @pytest.mark.parametrize("change", CHANGES.values(), ids=CHANGES)
-def test_whatever_is_changed_changes_it(busy: Cluster, change: Callable[[Cluster], object]) -> None:
+def test_changing_any_part_of_the_state_changes_the_hash(
+    busy: Cluster, change: Callable[[Cluster], object]
+) -> None:
     before = state_hash(busy)
     change(busy)
     assert state_hash(busy) != before
 
 
 @pytest.mark.slow
-def test_what_is_not_remembered_decides_nothing(busy: Cluster) -> None:
+def test_scratch_buffers_and_caches_affect_neither_the_hash_nor_the_run(busy: Cluster) -> None:
     """Whoever comes later and finds other leftovers goes the same way."""
     other = at(Cluster(parse_scenario(BUSY, "busy")), 80)
     busy.group._facts.fill(3)

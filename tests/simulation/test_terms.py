@@ -19,7 +19,7 @@ REBOOT += [f"47 RESTART {peer} KEEP" for peer in (2, 3, 4)]
 
 
 @pytest.mark.parametrize("absence", ["PAUSE 1", "CUT FROM 1 TO OTHERS"])
-def test_a_peer_that_was_out_of_reach_while_all_others_rebooted_serves_no_old_value(absence):
+def test_a_peer_unreachable_while_all_others_rebooted_serves_no_old_value(absence):
     lines = ["30 CREATE coffee old", f"45 {absence} UNTIL 93", *REBOOT]
     lines += ["80 CUT BETWEEN 2 AND 3 UNTIL 105", "80 UPDATE coffee new VIA 3"]
     played = scenario(4, *lines, "94 READ coffee VIA 1", ticks=130)
@@ -27,12 +27,12 @@ def test_a_peer_that_was_out_of_reach_while_all_others_rebooted_serves_no_old_va
     assert results(played) == ["old", "new", "new"]
 
 
-def test_it_learns_the_term_without_a_client_and_serves_again():
+def test_a_resumed_peer_adopts_the_new_term_without_a_client_request():
     played = scenario(4, "30 CREATE k a", "45 PAUSE 1 UNTIL 93", *REBOOT)
 
     def standing(tick):
         cluster = at(played, tick)
-        return [(one.hand_over.recovery.term, one.hand_over.state) for one in cluster.nodes]
+        return [(node.hand_over.recovery.term, node.hand_over.state) for node in cluster.nodes]
 
     assert standing(60) == [(0, State.SERVING), *[(0, State.RECOVERING)] * 3]
     survivor, *others = standing(90)
@@ -51,14 +51,14 @@ UNDER_RULES_8 = {
 
 
 @pytest.mark.parametrize("name", UNDER_RULES_8)
-def test_by_rules_8_it_is_played_as_ever(name):
+def test_rules_8_keep_their_recorded_state_hashes(name):
     assert state_hash(run(load(name, rules=8), trace=False)) == UNDER_RULES_8[name]
 
 
 LEFT_ALONE = ["20 CREATE k a", "40 FAIL 2", "40 FAIL 3"]
 
 
-def test_a_peer_cannot_tell_whether_the_peers_out_of_its_reach_have_restarted():
+def test_the_state_of_a_peer_does_not_depend_on_restarts_of_unreachable_peers():
     lines = [*LEFT_ALONE, "40 CUT BETWEEN 2,3 AND OTHERS", "100 JOIN 4"]
     restarts = ["70 RESTART 2 KEEP", "70 RESTART 3 KEEP"]
 
@@ -69,7 +69,7 @@ def test_a_peer_cannot_tell_whether_the_peers_out_of_its_reach_have_restarted():
     assert state_of_peer_1() == state_of_peer_1(*restarts)
 
 
-def test_a_lost_disk_takes_all_with_it():
+def test_the_state_after_a_lost_disk_does_not_depend_on_earlier_history():
     def state_of_peer_3(*past):
         lines = ["20 CREATE k a", *past, "100 FAIL 3", "100 CUT BETWEEN 3 AND OTHERS"]
         cluster = at(scenario(3, *lines, "101 RESTART 3"), 110)
@@ -85,13 +85,13 @@ def test_peers_that_were_removed_long_ago_are_awaited_only_if_a_disk_is_lost(dis
     assert results(scenario(5, *lines)) == ["a", answer]
 
 
-def test_one_missing_peer_is_not_awaited_after_a_recent_forget():
+def test_a_single_missing_peer_is_not_awaited_after_a_recent_forget():
     assert results(load("forget-then-outage")) == ["green", "green"]
     assert progress(load("forget-then-outage")).standing == "holds"
 
 
 @pytest.mark.parametrize(("crash", "answer"), [(25, "a"), (40, "timeout")])
-def test_it_is_awaited_if_the_forgotten_peer_was_still_listed(crash, answer):
+def test_a_missing_peer_is_awaited_if_the_forgotten_peer_was_still_listed(crash, answer):
     lines = ["15 CREATE k a", f"{crash} FAIL 5", "55 FORGET 5"]
     lines += [f"60 FAIL {peer}" for peer in (1, 2, 3, 4)]
     lines += [f"70 RESTART {peer} KEEP" for peer in (1, 2, 3)]
@@ -105,7 +105,7 @@ def explanation(name):
     return " ".join([found.answer, *found.notes])
 
 
-def test_a_wait_that_ends_by_itself_gets_no_cure():
+def test_a_wait_with_a_known_end_gets_no_suggested_fix():
     text, played = explanation("needless-cure"), load("needless-cure")
     wait = at(played, 66).store_node(1).hand_over.outage_wait()
     assert "FORGET" not in text
@@ -113,7 +113,7 @@ def test_a_wait_that_ends_by_itself_gets_no_cure():
     assert at(played, wait.ends_at + 3).store_node(1).hand_over.state is State.SERVING
 
 
-def test_a_wait_names_the_lost_disk_that_causes_it():
+def test_the_explanation_of_a_wait_names_the_lost_disk():
     for text in (explanation("lost-disk-unnamed"), progress(load("lost-disk-unnamed")).text):
         assert "peer 1 came back without its disk" in text
 
@@ -123,21 +123,23 @@ BACK = range(1, MANY - 4)
 
 
 @pytest.mark.slow
-def test_in_a_lasting_wait_of_many_peers_only_one_asks_all_others():
+def test_a_long_wait_of_many_peers_needs_fewer_than_n_squared_hand_over_requests():
     cluster, requests, waits = Cluster(outage(MANY, BACK, ticks=400)), 0, []
     while not cluster.finished:
-        waits += [one for one in cluster.step() if isinstance(one, WaitChanged)]
-        requests += sum(one.kind == "hand-over-request" for *_, one in cluster.network.store_sent)
+        waits += [event for event in cluster.step() if isinstance(event, WaitChanged)]
+        requests += sum(
+            message.kind == "hand-over-request" for *_, message in cluster.network.store_sent
+        )
     assert requests < len(BACK) ** 2
-    assert {tuple(one.awaited) for one in waits} == {tuple(range(MANY - 4, MANY + 1))}
+    assert {tuple(wait.awaited) for wait in waits} == {tuple(range(MANY - 4, MANY + 1))}
 
 
 @pytest.mark.slow
-def test_the_first_member_answers_polls_only_when_it_has_news():
+def test_the_first_member_does_not_answer_polls_while_nothing_changes():
     cluster, sent = at(outage(MANY, BACK, ticks=400), 150), set()
     while not cluster.finished:
         cluster.step()
-        sent |= {(source, to, one.kind) for source, to, one in cluster.network.store_sent}
+        sent |= {(source, to, message.kind) for source, to, message in cluster.network.store_sent}
     assert {source for source, to, kind in sent if (to, kind) == (1, "hand-over-request")} == {
         *BACK[1:]
     }
@@ -152,37 +154,37 @@ def test_the_first_member_answers_polls_only_when_it_has_news():
         [f"110 RESTART {peer} KEEP" for peer in range(MANY - 4, MANY)],
     ],
 )
-def test_a_lasting_wait_of_many_peers_ends_with_its_cure(cure):
+def test_a_long_wait_of_many_peers_ends_after_forget_or_restart(cure):
     assert results(outage(MANY, BACK, *cure)) == ["a", "a"]
 
 
 @pytest.mark.slow
-def test_one_survivor_among_many_restarted_peers_admits_them_all():
+def test_a_single_survivor_admits_many_restarted_peers():
     lines = ["30 CREATE k a", *(f"60 FAIL {peer}" for peer in range(1, MANY))]
     played = scenario(MANY, *lines, *(f"100 RESTART {peer} KEEP" for peer in BACK))
     cluster = at(played, 150)
     assert {cluster.store_node(peer).hand_over.state for peer in BACK} == {State.SERVING}
 
 
-def test_forgotten_peers_that_return_do_not_take_themselves_for_the_last_members():
+def test_forgotten_peers_do_not_serve_old_values_after_restarting():
     lines = ["20 CREATE k a", "30 FAIL 3", "30 FAIL 4", "90 FAIL 1", "90 FAIL 2", "91 FORGET 1"]
     lines += ["91 FORGET 2", "95 RESTART 3 KEEP", "95 RESTART 4 KEEP", "120 UPDATE k b"]
     lines += ["130 FAIL 3", "130 FAIL 4", "135 RESTART 1 KEEP", "135 RESTART 2 KEEP", "180 READ k"]
     assert results(scenario(4, *lines)) == ["a", "b", "timeout"]
 
 
-def test_it_learns_the_term_though_no_other_replica_can_reach_it():
+def test_a_peer_adopts_the_new_term_even_if_cut_off_from_its_fellow_replicas():
     neighbours, others = ",".join(map(str, Ring(range(1, 9), 3).shared_ranges(8))), range(1, 8)
     lines = ["30 CREATE k a", "45 CUT FROM 8 TO OTHERS UNTIL 93", f"80 CUT FROM {neighbours} TO 8"]
     lines += [f"46 FAIL {peer}" for peer in others] + [f"47 RESTART {peer} KEEP" for peer in others]
     hand_overs = [node.hand_over for node in at(scenario(8, *lines), 130).nodes]
-    assert len({one.recovery.term for one in hand_overs}) == 1
+    assert len({hand_over.recovery.term for hand_over in hand_overs}) == 1
     assert hand_overs[7].state is State.SERVING
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("reboot", [87, 90, 93, 96])
-def test_a_reboot_while_a_term_begins_costs_at_most_a_second_term(reboot):
+def test_all_peers_serve_again_despite_a_reboot_at_the_start_of_a_term(reboot):
     lines = f"{reboot} FAIL 9", f"{reboot} RESTART 9 KEEP"
     cluster = at(outage(MANY, range(1, MANY), *lines), 130)
     assert {cluster.store_node(peer).hand_over.state for peer in range(1, MANY)} == {State.SERVING}

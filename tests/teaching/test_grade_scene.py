@@ -20,7 +20,7 @@ def ending(text: str, until: int | None = None) -> list[str]:
 
 
 @pytest.mark.parametrize("name", [*TESTS["mp1"], *TESTS["mp2"]])
-def test_the_scenarios_of_the_course_end_on_full_marks(name: str) -> None:
+def test_stories_of_course_scenarios_end_on_full_marks(name: str) -> None:
     points = POINTS.get(name, 30)
     grade, verdict, summary = ending((TESTCASES_DIR / f"{name}.conf").read_text())
     assert grade == f"The run gets {points} of {points} points."
@@ -28,13 +28,13 @@ def test_the_scenarios_of_the_course_end_on_full_marks(name: str) -> None:
     assert summary.startswith("At the end")
 
 
-def test_every_check_that_loses_points_is_named() -> None:
+def test_the_grade_scene_names_the_check_that_loses_points() -> None:
     grade, verdict, _ = ending(f"{READ}READ_QUORUM: 3\n")
     assert grade == "The run gets 31 of 40 points."
     assert verdict == "It loses 9 points in “Read it after one replica failed”."
 
 
-def test_a_run_that_is_told_before_its_end_has_lost_nothing_yet() -> None:
+def test_the_grade_scene_of_an_unfinished_run_reports_undecided_checks() -> None:
     grade, verdict, _ = ending(READ, until=180)
     assert grade == "So far the run has 3 of 40 points."
     assert verdict == "Five checks are not decided yet."
@@ -43,5 +43,5 @@ def test_a_run_that_is_told_before_its_end_has_lost_nothing_yet() -> None:
 @pytest.mark.parametrize(
     "text", ["MAX_NNB: 4\n", f"MAX_NNB: {GRADED_PEERS + 1}\nSINGLE_FAILURE: 1\n"]
 )
-def test_a_run_without_a_grade_ends_on_its_group(text: str) -> None:
+def test_the_story_of_an_ungraded_run_ends_with_the_group_summary(text: str) -> None:
     assert ending(f"{text}TICKS: 110\n")[0].startswith("At the end")

@@ -532,7 +532,7 @@ def values(case: Case, key: str, n: str, some: str) -> bool:
     held = re.findall(r"`(\w)` on (peers? [\d, and]*\d|\w+ peers)", some)
     copies = case.now.copies[key]
     on = {
-        value: {peer for peer, one in copies.items() if one == value} for value in copies.values()
+        value: {peer for peer, copy in copies.items() if copy == value} for value in copies.values()
     }
     return len(held) == len(on) == number(n) and all(
         peers_in(peers) == on[value]
@@ -568,9 +568,9 @@ def had_been_told(case: Case, value: str) -> bool:
 
 @sentence(r"A client asks WHO (?:for|to change|to delete) K(?: to V)?\.")
 def asks(case: Case, some: str, key: str, value: str | None = None) -> bool:
-    [one] = case.operations
-    texts = (one.key, value and one.value) == (key, value)
-    return {one.coordinator} == peers_in(some) and texts and one.tick < case.step.tick
+    [op] = case.operations
+    texts = (op.key, value and op.value) == (key, value)
+    return {op.coordinator} == peers_in(some) and texts and op.tick < case.step.tick
 
 
 @sentence(r"A client asks WHO to save V under the key K\.")
@@ -580,8 +580,8 @@ def asks_to_save(case: Case, some: str, value: str, key: str) -> bool:
 
 @sentence(r"A client changes K to V\.", r"A client deletes K()\.")
 def wrote(case: Case, key: str, value: str) -> bool:
-    [one] = case.operations
-    return (one.key, one.value or "") == (key, value) and case.end(one).outcome == "success"
+    [op] = case.operations
+    return (op.key, op.value or "") == (key, value) and case.end(op).outcome == "success"
 
 
 @sentence(r"A client saves V under the key K\.")
@@ -598,26 +598,26 @@ def remember(case: Case, some: str) -> bool:
 
 @sentence(r"WHO now keeps? it\.")
 def keep_it(case: Case, some: str) -> bool:
-    [one] = case.operations
-    return {p for p, v in case.now.copies[one.key].items() if v == one.value} == peers_in(some)
+    [op] = case.operations
+    return {p for p, v in case.now.copies[op.key].items() if v == op.value} == peers_in(some)
 
 
 @sentence(r"The next N peers clockwise keep a copy each\.")
 def clockwise(case: Case, n: str) -> bool:
-    [one] = case.operations
-    home = Ring(case.states[one.tick].live, 3).replicas(one.key)
-    return set(home) == case.now.copies[one.key].keys() and len(home) == number(n)
+    [op] = case.operations
+    home = Ring(case.states[op.tick].live, 3).replicas(op.key)
+    return set(home) == case.now.copies[op.key].keys() and len(home) == number(n)
 
 
 @sentence(r"The next N peers clockwise should keep a copy each, but WHO (?:has|have) crashed\.")
 def but_crashed(case: Case, n: str, some: str) -> bool:
-    [one] = case.operations
-    home = Ring(case.states[one.tick].live | peers_in(some), 3).replicas(one.key)
-    down = {e.peer for e in case.events if isinstance(e, PeerFailed) and e.tick <= one.tick}
+    [op] = case.operations
+    home = Ring(case.states[op.tick].live | peers_in(some), 3).replicas(op.key)
+    down = {e.peer for e in case.events if isinstance(e, PeerFailed) and e.tick <= op.tick}
     return (
         len(home) == number(n)
-        and {*home} - peers_in(some) == case.now.copies[one.key].keys()
-        and peers_in(some) <= down - case.states[one.tick + 1].live
+        and {*home} - peers_in(some) == case.now.copies[op.key].keys()
+        and peers_in(some) <= down - case.states[op.tick + 1].live
     )
 
 
@@ -641,9 +641,9 @@ def asks_for(case: Case, key: str) -> bool:
 
 @sentence(r"A client asks for K once more\.")
 def once_more(case: Case, key: str) -> bool:
-    [one] = case.operations
-    before = [o for o in case.started.values() if o.key == key and o.tick < one.tick]
-    return one.key == key and bool(before)
+    [op] = case.operations
+    before = [o for o in case.started.values() if o.key == key and o.tick < op.tick]
+    return op.key == key and bool(before)
 
 
 @sentence(
@@ -652,23 +652,23 @@ def once_more(case: Case, key: str) -> bool:
     r"It gets V, without waiting for WHO\.",
 )
 def gets(case: Case, value: str, some: str = "") -> bool:
-    [one] = case.operations
-    asked, end = case.step.asked[0], case.end(one)
+    [op] = case.operations
+    asked, end = case.step.asked[0], case.end(op)
     silent = {*asked.replicas} - {answer.peer for answer in asked.answers}
     return (end.outcome, end.value) == ("success", value) and (not some or peers_in(some) == silent)
 
 
 @sentence(r"WHO has asked WHO(, and looked at its own copy)?\.")
-def has_asked(case: Case, one: str, some: str, own: str | None) -> bool:
-    asked = peers_in(some) | (peers_in(one) if own else set())
-    return {case.operations[0].coordinator} == peers_in(one) and {
+def has_asked(case: Case, sender: str, some: str, own: str | None) -> bool:
+    asked = peers_in(some) | (peers_in(sender) if own else set())
+    return {case.operations[0].coordinator} == peers_in(sender) and {
         *case.step.asked[0].replicas
     } == asked
 
 
 @sentence(r"WHO has looked at its own copy\.")
-def has_looked(case: Case, one: str) -> bool:
-    return {*case.step.asked[0].replicas} == {case.operations[0].coordinator} == peers_in(one)
+def has_looked(case: Case, peer: str) -> bool:
+    return {*case.step.asked[0].replicas} == {case.operations[0].coordinator} == peers_in(peer)
 
 
 @sentence(
@@ -687,18 +687,18 @@ def needs(case: Case, *texts: str) -> bool:
     r"N of N peers have answered, and N are enough\.",
 )
 def have_answered(case: Case, n: str, *more: str) -> bool:
-    [one] = case.operations
+    [op] = case.operations
     heard = {answer.peer for answer in case.step.asked[0].answers}
-    return len(heard) == number(n) >= number(more[-1]) == one.quorum and heard <= case.heard(
-        one
-    ) | {one.coordinator}
+    return len(heard) == number(n) >= number(more[-1]) == op.quorum and heard <= case.heard(op) | {
+        op.coordinator
+    }
 
 
 @sentence(r"Only N of N peers? (?:answer|confirm)s?(?: it)?(?:, and N are needed)?\.")
 def only(case: Case, n: str, of: str, quorum: str | None) -> bool:
-    [one] = case.operations
-    needed = quorum is None or number(quorum) == one.quorum
-    return needed and number(n) < one.quorum and number(n) <= len(case.heard(one)) <= number(of)
+    [op] = case.operations
+    needed = quorum is None or number(quorum) == op.quorum
+    return needed and number(n) < op.quorum and number(n) <= len(case.heard(op)) <= number(of)
 
 
 @sentence(r"No peer answers(?:, and N are needed)?\.")
@@ -718,8 +718,8 @@ def no(case: Case) -> bool:
 
 @sentence(r"But WHO goes down, so there will be no answer\.")
 def lost(case: Case, some: str) -> bool:
-    [one] = case.operations
-    return {one.coordinator} == peers_in(some) and case.end(one).outcome == "lost"
+    [op] = case.operations
+    return {op.coordinator} == peers_in(some) and case.end(op).outcome == "lost"
 
 
 @sentence(
@@ -727,9 +727,9 @@ def lost(case: Case, some: str) -> bool:
     r"Again there is no answer in time\.",
 )
 def timed_out(case: Case, after: str = "") -> bool:
-    [one] = case.operations
-    end = case.end(one)
-    return end.outcome == "timeout" and (not after or end.tick - one.tick == number(after))
+    [op] = case.operations
+    end = case.end(op)
+    return end.outcome == "timeout" and (not after or end.tick - op.tick == number(after))
 
 
 @sentence(r"Yet K was saved: WHO (?:has|have) it\.")
@@ -742,13 +742,13 @@ def saved_yet(case: Case, key: str, some: str) -> bool:
 
 @sentence(r"Clients on (?:both|all N) sides (?:ask for|save|change|delete) K(?:, to [^.]*)?\.")
 def all_sides(case: Case, _: str | None, key: str) -> bool:
-    asked = [{one.coordinator} for one in case.operations if one.key == key]
+    asked = [{op.coordinator} for op in case.operations if op.key == key]
     return len(asked) == len(case.sides) and all(map(set.__le__, asked, case.sides))
 
 
 @sentence(r"(?:Both|All three) get V\.", r"One gets V, the other V\.", r"They get V, V and V\.")
 def all_get(case: Case, *some: str) -> bool:
-    return {case.end(one).value for one in case.operations} == set(some)
+    return {case.end(op).value for op in case.operations} == set(some)
 
 
 @sentence(
@@ -756,7 +756,7 @@ def all_get(case: Case, *some: str) -> bool:
     r"(Both|All N) are told that it is (?:saved|done)\.",
 )  # fmt: skip
 def outcomes(case: Case, word: str, n: str | None = None) -> bool:
-    good = sum(case.end(one).outcome == "success" for one in case.operations)
+    good = sum(case.end(op).outcome == "success" for op in case.operations)
     every = len(case.operations)
     return good == {"Neither": 0, "None": 0, "Both": 2}.get(word, number(n) if n else every)
 
@@ -766,7 +766,7 @@ def outcomes(case: Case, word: str, n: str | None = None) -> bool:
     r"No side can know what the others have done\.",
 )
 def cannot_know(case: Case) -> bool:
-    return len({case.end(one).value for one in case.operations}) > 1
+    return len({case.end(op).value for op in case.operations}) > 1
 
 
 @sentence(r"(Peer.* have (?:no|one|two|three) cop.*(?:no|one|two|three))\.")
@@ -818,11 +818,11 @@ def is_told(case: Case, what: str) -> bool:
 
 def contradicted_keys(case: Case) -> set[str]:
     results = defaultdict(list)
-    for one in case.started.values():
-        result = Result(one.transaction, one.kind, one.value, one.tick)
-        if end := case.ended.get(one.transaction):
+    for op in case.started.values():
+        result = Result(op.transaction, op.kind, op.value, op.tick)
+        if end := case.ended.get(op.transaction):
             result = result._replace(value=end.value, ended=end.tick, outcome=end.outcome)
-        results[one.key].append(result)
+        results[op.key].append(result)
     return {key for key, some in results.items() if not fits_one_copy(some)}
 
 
@@ -840,13 +840,15 @@ def were_wrong(case: Case, n: str) -> bool:
 
 @sentence(r"The property N is violated(?: for K)?\.")
 def is_violated(case: Case, name: str, key: str | None) -> bool:
-    return any(one.name == name and not one.kept for one in judge_run(case.scenario))
+    return any(verdict.name == name and not verdict.kept for verdict in judge_run(case.scenario))
 
 
 @sentence(r"(.*)")
 def is_about_a_fault(case: Case, text: str) -> bool:
     """All other sentences are those of faults about their end, or say that one never struck."""
-    if any(one.name == "faults" and text in one.text for one in judge_run(case.scenario)):
+    if any(
+        verdict.name == "faults" and text in verdict.text for verdict in judge_run(case.scenario)
+    ):
         return not any(f"{e.fault} never" in text for e in case.events if type(e) is FaultStruck)
     over = [e for e in case.events if isinstance(e, FaultEnded)]
     faults = [e.fault for e in over if e.tick < case.step.tick]
@@ -893,7 +895,7 @@ def test_the_turning_point_suggests_an_action(lines: str, tick: int, actions: tu
     assert [(step.tick, step.suggest) for step in story.steps if step.suggest] == [(tick, actions)]
 
 
-def test_a_chapter_can_continue_after_another_one() -> None:
+def test_an_interrupted_chapter_is_continued_later() -> None:
     text = "MAX_NNB: 6\nTICKS: 110\nSEED: 1\nAT 30 FAIL 5\nAT 32 CREATE tea green VIA 1\n"
     *_, story = build_story(run_of(text))
     chapters = [step.chapter for step in story.steps if step.chapter]
@@ -908,7 +910,7 @@ def told(text: str) -> list[str]:
 
 
 @pytest.mark.parametrize("last", ["30 FAIL", "35 FAIL", "35 LEAVE"])
-def test_a_group_that_is_gone_does_not_continue(last: str) -> None:
+def test_the_story_reports_an_empty_group_when_all_peers_are_gone(last: str) -> None:
     *_, gone, end = texts = told(f"MAX_NNB: 2\nTICKS: 60\nAT 30 FAIL 1\nAT {last} 2\n")
     assert gone.endswith("Nobody is left in the group.")
     assert end == "At the end nobody is left in the group."
@@ -924,7 +926,9 @@ def test_a_group_that_is_gone_does_not_continue(last: str) -> None:
         ("AT 50 SKEW 6 BY -50", "and the clock of peer 6 is 50 ticks behind."),
     ],
 )
-def test_the_winner_after_a_split_has_its_true_reason(line: str, caption: str) -> None:
+def test_the_story_gives_the_true_reason_for_the_winning_value_after_a_split(
+    line: str, caption: str
+) -> None:
     split = "MAX_NNB: 6\nTICKS: 200\nAT 20 CREATE tea old\nAT 30 PARTITION 1-3 | 4-6 UNTIL 140\n"
     writes = "AT 105 UPDATE tea early VIA 1\nAT 115 UPDATE tea late VIA 6\n"
     [winner] = [text for text in told(f"{split}{writes}{line}\n") if " win" in text]
@@ -972,7 +976,7 @@ VARIED = [
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("protocol", "lines"), VARIED, ids=range(len(VARIED)))
-def test_the_rarer_sentences_are_true(protocol: str, lines: str) -> None:
+def test_rare_story_sentences_agree_with_the_events(protocol: str, lines: str) -> None:
     timeline = "".join(f"AT {line}\n" for line in ("12 CREATE k1 v", *lines.split("; ")))
     check_story(f"{HEAD}MEMBERSHIP: {protocol}\n{timeline}")
 
@@ -980,7 +984,7 @@ def test_the_rarer_sentences_are_true(protocol: str, lines: str) -> None:
 @pytest.mark.slow
 @settings(max_examples=40)
 @given(text=scenarios)
-def test_every_sentence_is_true(text: str) -> None:
+def test_every_story_sentence_agrees_with_the_events(text: str) -> None:
     check_story(text)
 
 
@@ -996,16 +1000,16 @@ def check_story(text: str) -> None:
             check(case, sentence)
 
 
-def test_a_paused_peer_crashes_in_one_scene_with_the_others() -> None:
+def test_a_paused_peer_crashes_in_the_same_scene_as_other_peers() -> None:
     texts = told("MAX_NNB: 6\nTICKS: 60\nAT 49 PAUSE 4\nAT 54 FAIL 4\nAT 54 FAIL 2\n")
     assert any(text.startswith("Peers 2 and 4 crash at the same moment.") for text in texts)
 
 
-def test_sides_do_not_suspect_a_peer_that_came_back_during_the_split() -> None:
+def test_the_story_claims_no_mutual_suspicion_if_a_peer_restarted_during_the_split() -> None:
     lines = "AT 10 FAIL 6\nAT 45 PARTITION 1-3 | 4-6\nAT 46 RESTART 6\n"
     assert not any("suspects all" in text for text in told(f"MAX_NNB: 6\nTICKS: 80\n{lines}"))
 
 
-def test_a_partition_that_replaces_another_leaves_the_network_split() -> None:
+def test_a_replaced_partition_is_not_reported_as_healed() -> None:
     lines = "AT 45 PARTITION 1-2 | 3-6\nAT 45 PARTITION HALVES\n"
     assert not any("whole again" in text for text in told(f"MAX_NNB: 6\nTICKS: 80\n{lines}"))

@@ -18,7 +18,7 @@ from ringscope.teaching.lessons.resolve import resolve_lesson
 from ringscope.teaching.story.build import build_log_story, build_story, story_to_toml
 
 
-def test_a_found_failure_is_told_as_one(tmp_path: Path) -> None:
+def test_a_stale_read_is_marked_as_wrong_in_the_story(tmp_path: Path) -> None:
     *_, story = build_story(run_of(STALE_READ))
     [wrong] = [step for step in story.steps if step.wrong]
     assert "It gets `old`. That is wrong: `new` had been confirmed at tick 26." in wrong.text
@@ -30,7 +30,7 @@ def test_a_found_failure_is_told_as_one(tmp_path: Path) -> None:
     assert [step.tick for step in resolve_lesson(read_lesson(file)).steps if step.wrong] == [30]
 
 
-def test_a_failure_that_no_client_sees_is_told_too() -> None:
+def test_a_violation_unseen_by_clients_is_marked_as_wrong_in_the_story() -> None:
     text = "MAX_NNB: 1\nTICKS: 60\nAT 20 CREATE tea hot\nAT 30 FAIL 1\nAT 40 RESTART 1\n"
     *_, story = build_story(run_of(text))
     [wrong] = [step for step in story.steps if step.wrong]
@@ -73,7 +73,9 @@ def test_a_log_with_full_marks_has_no_mistake(test: str) -> None:
         (r".*\[23\d\] coordinator: read fail.*\n", "", "must fail”. This costs 9 points."),
     ],
 )
-def test_a_mistake_is_told_with_its_points(pattern: str, replacement: str, caption: str) -> None:
+def test_a_mistake_in_a_log_is_shown_with_the_points_lost(
+    pattern: str, replacement: str, caption: str
+) -> None:
     steps = log_story("read", pattern, replacement)
     [wrong] = [step for step in steps if step.wrong]
     assert caption in wrong.text

@@ -55,12 +55,16 @@ def times() -> dict[str, list[int]]:
             state.on_event(event)
 
 
-def test_tick_is_true_once_that_many_ticks_are_over(times: dict[str, list[int]]) -> None:
+def test_tick_condition_is_true_after_the_given_number_of_ticks(
+    times: dict[str, list[int]],
+) -> None:
     assert times["tick 30"] == list(range(30, 121))
     assert times["not tick 30"] == list(range(30))
 
 
-def test_states_of_peers_and_number_of_members(times: dict[str, list[int]]) -> None:
+def test_conditions_follow_peer_states_and_the_number_of_members(
+    times: dict[str, list[int]],
+) -> None:
     assert times["members 5"][-1] == 40
     assert times["members 4"][0] == 41
     assert times["peer 4 is down"] == [*range(41, 121)]
@@ -85,7 +89,7 @@ def test_a_crash_is_suspected_by_some_then_by_all_then_removed(
     assert times["members 4 and peer 4 removed by all"][0] == firsts[-1]
 
 
-def test_outcomes_and_values_of_operations(times: dict[str, list[int]]) -> None:
+def test_conditions_follow_outcomes_and_values_of_operations(times: dict[str, list[int]]) -> None:
     assert times["operation 1 starts"][0] == 21
     assert times["operation 1 succeeds"][0] > 21
     assert times["operation 2 ends"] == times["operation 2 returns black"]
@@ -105,12 +109,12 @@ def test_an_invalid_condition_is_answered_with_the_valid_forms(text: str) -> Non
         parse_condition(text)
 
 
-def test_a_comma_after_a_number_is_no_part_of_it() -> None:
+def test_a_comma_after_a_number_makes_a_condition_invalid() -> None:
     with pytest.raises(LessonError, match="is not a condition"):
         parse_condition("peer 1, is up")
 
 
-def test_every_listed_form_is_valid() -> None:
+def test_every_listed_condition_form_parses() -> None:
     for form in FORMS:
         parse_condition(re.sub(r" \([^)]*\)", "", form))
 
@@ -135,7 +139,9 @@ WINDOW = TickWindow(first=10, last=20)
         ("tick 12 before tick 12", False),
     ],
 )
-def test_predictions_are_about_the_ticks_after_their_step(text: str, comes_true: bool) -> None:
+def test_predictions_are_evaluated_on_the_ticks_after_their_step(
+    text: str, comes_true: bool
+) -> None:
     assert parse_prediction(text).comes_true(TIMES, WINDOW) is comes_true
 
 

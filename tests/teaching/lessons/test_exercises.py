@@ -36,7 +36,7 @@ def reasons_of_failures(node: str, source: str) -> list[str]:
 @each_exercise
 def test_the_skeleton_runs_and_fails_each_step(node: str) -> None:
     verdicts = judge_run(scenario_of(from_source(node, solved(node, 0))))
-    assert [one.kept for one in verdicts if one.name == "code"] == [True]
+    assert [verdict.kept for verdict in verdicts if verdict.name == "code"] == [True]
     assert len(reasons_of_failures(node, solved(node, 0))) == len(STEPS[node])
 
 
@@ -52,7 +52,7 @@ def test_the_example_and_the_solution_pass_all_steps(node: str) -> None:
     ("node", "step"), [(node, step) for node in STEPS for step in range(1, len(STEPS[node]))]
 )
 @pytest.mark.slow
-def test_a_step_needs_its_own_solution_and_no_later_one(node: str, step: int) -> None:
+def test_a_step_needs_its_own_solution_but_no_later_solution(node: str, step: int) -> None:
     assert not check(node, step, solved(node, step - 1)).passed
     result = check(node, step, solved(node, step))
     assert result.passed, result.reason
@@ -74,7 +74,9 @@ def test_a_step_needs_its_own_solution_and_no_later_one(node: str, step: int) ->
     ],
 )
 @pytest.mark.slow
-def test_a_mistake_is_named(node: str, step: int, right: str, wrong: str, reason: str) -> None:
+def test_a_wrong_solution_fails_its_step_with_a_specific_reason(
+    node: str, step: int, right: str, wrong: str, reason: str
+) -> None:
     result = check(node, step, solved(node, step).replace(right, wrong))
     assert not result.passed
     assert reason in result.reason

@@ -49,7 +49,7 @@ def warnings(*arguments, **options):
     ],
 )
 @pytest.mark.slow
-def test_a_highlight_without_effect_gets_one_warning(highlights, options, ignored, reason):
+def test_a_highlight_without_effect_gets_a_single_warning(highlights, options, ignored, reason):
     [warning] = warnings(highlights, **options)
     assert warning.startswith(f"The highlight '{ignored}' changes nothing: ")
     assert reason in warning
@@ -61,7 +61,7 @@ def test_every_highlight_of_a_shipped_lesson_has_an_effect(name):
     assert [warning for step in get_lesson(name).steps for warning in step.warnings] == []
 
 
-def test_the_command_prints_the_warning_and_accepts_the_lesson(tmp_path):
+def test_the_lesson_command_prints_a_highlight_warning_and_accepts_the_lesson(tmp_path):
     (path := tmp_path / "mine.toml").write_text(lesson(["operation 2"]))
     result = CliRunner().invoke(main, ["lesson", str(path)])
     assert result.exit_code == 0

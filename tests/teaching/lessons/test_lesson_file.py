@@ -102,7 +102,7 @@ def test_the_right_choice_of_a_hunt_is_the_rule_that_its_store_lacks(resolve: Re
     assert back.because.startswith("This store keeps that rule.")
 
 
-def test_the_scenario_can_be_a_shipped_one(resolve: ResolveText) -> None:
+def test_a_lesson_can_use_a_shipped_scenario(resolve: ResolveText) -> None:
     head = 'title = "t"\nsummary = "s"\nminutes = 1\nscenario = "read"\nseed = 5\n'
     resolved = resolve(head + '[[steps]]\nwait = "tick 10"\ntext = "Now."\n')
     assert resolved.conf.endswith("CRUD_TEST: READ\nSEED: 5\nRULES: 6\n")
@@ -169,11 +169,11 @@ def test_the_example_in_the_manual_is_valid(tmp_path: Path) -> None:
     assert "ticks after the crash" in resolved.steps[-1].text
 
 
-def test_every_view_that_a_lesson_can_highlight_is_one_of_the_page() -> None:
+def test_every_highlightable_view_exists_in_the_frontend() -> None:
     views = Path(__file__).parents[3] / "frontend" / "src" / "views" / "index.ts"
     assert {*re.findall(r'\bname: "(\w+)"', views.read_text(encoding="utf-8"))} >= {*VIEWS}
 
 
-def test_a_suggestion_is_offered_in_words_or_else_by_its_line() -> None:
+def test_a_suggestion_button_has_a_worded_label_or_the_raw_line() -> None:
     lines = ["FAIL 3", "FAIL REPLICAS 2 tea", "SKEW 1 BY 3", "WRITE x 1"]
     assert button_labels(lines) == ["Crash peer 3", "Crash 2 replicas of tea", *lines[2:]]

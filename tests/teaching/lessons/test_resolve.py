@@ -48,7 +48,7 @@ def test_the_steps_of_a_lesson_have_increasing_ticks_within_the_run(played: Less
     assert ticks[-1] <= Cluster(parse_scenario(played.conf, played.name)).ticks
 
 
-def test_a_lesson_has_questions_with_one_right_choice_each(played: Lesson) -> None:
+def test_a_lesson_has_questions_with_a_single_right_choice_each(played: Lesson) -> None:
     questions = [step.question for step in played.steps if step.question]
     assert len(questions) >= 2
     for question in questions:
@@ -57,13 +57,13 @@ def test_a_lesson_has_questions_with_one_right_choice_each(played: Lesson) -> No
     assert played.steps[-1].question is None
 
 
-def test_a_question_knows_when_the_run_has_answered_it() -> None:
+def test_a_question_records_the_tick_of_its_answer() -> None:
     _, crash, timeout, _, read = get_lesson("quorum-lost").steps
     assert crash.question.decided is None  # at the next step
     assert timeout.question.decided == read.tick
 
 
-def test_that_something_never_happens_is_decided_at_the_end_of_the_run() -> None:
+def test_a_never_prediction_is_decided_at_the_end_of_the_run() -> None:
     choices = [
         ChoiceSource(when, when, "So.") for when in ("peer 2 is down", "never peer 2 is down")
     ]
@@ -73,7 +73,7 @@ def test_that_something_never_happens_is_decided_at_the_end_of_the_run() -> None
     assert step.question.decided == 30
 
 
-def test_a_lesson_plays_an_example_node_and_waits_for_the_answers_of_its_workload() -> None:
+def test_a_lesson_can_wait_for_workload_answers_of_an_example_node() -> None:
     scenario = "NODE: abd\nMAX_NNB: 3\nTICKS: 50\nAT 10 WRITE tea black\nAT 30 READ tea\n"
     step = StepSource(
         "It is black.", "operation 2 returns black and property consistency holds",
@@ -107,7 +107,7 @@ def test_a_lesson_is_short_and_has_no_placeholder_left(played: Lesson) -> None:
     assert "*Try it:*" in played.steps[-1].text
 
 
-def test_a_lesson_has_headlines_and_one_turning_point(played: Lesson) -> None:
+def test_a_lesson_has_short_headlines_and_a_single_step_with_suggestions(played: Lesson) -> None:
     assert all(len(step.text.partition("\n\n")[0]) <= 40 for step in played.steps)
     assert sum(bool(step.suggest) for step in played.steps) == 1
 
@@ -117,10 +117,10 @@ def test_a_suggested_crash_has_the_effect_that_the_lesson_promises(name: str, la
     lesson = get_lesson(name)
     [line] = [f"AT {step.tick} {action}" for step in lesson.steps for action in step.suggest]
     events = events_of(run_of(f"{lesson.conf}\n{line}"))
-    assert [one.outcome for one in events if isinstance(one, OperationEnded)][-1] == last
+    assert [event.outcome for event in events if isinstance(event, OperationEnded)][-1] == last
 
 
-def test_a_suggestion_that_is_no_action_is_refused() -> None:
+def test_an_invalid_suggested_action_is_refused() -> None:
     text = lesson_files()["crash"].read_text(encoding="utf-8").replace("RESTART 4", "RESTART 44")
     with pytest.raises(LessonError, match="step 2: cannot suggest 'RESTART 44 KEEP'"):
         resolve.resolve_lesson(parse_lesson(text, "crash"))
@@ -128,7 +128,7 @@ def test_a_suggestion_that_is_no_action_is_refused() -> None:
 
 @pytest.mark.slow
 @given(st.text('n\\"\n\r\t\x7f é'))
-def test_any_caption_survives_its_file(text: str) -> None:
+def test_any_caption_survives_formatting_and_parsing(text: str) -> None:
     source = LessonSource("", "", 1, "read", [StepSource(text)])
     assert parse_source(format_source(source)).steps[0].text == text
 
