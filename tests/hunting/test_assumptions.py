@@ -67,7 +67,7 @@ def breaches(scenario, seed=1):
 
 
 def verdicts(scenario):
-    return {one.name: one for one in rs.judge_run(scenario)}
+    return {verdict.name: verdict for verdict in rs.judge_run(scenario)}
 
 
 @pytest.mark.slow
@@ -97,14 +97,14 @@ def verdicts(scenario):
         ("peers", (5, None), "JOIN 6", "LEAVE 2"),
     ],
 )  # fmt: skip
-def test_each_assumption_has_a_border(name, value, inside, outside):
+def test_each_assumption_is_breached_only_beyond_its_limit(name, value, inside, outside):
     node = assuming(rs.Assumptions(**{name: value}), Numbered)
     assert breaches(scenario_of(node, f"AT 10 {inside}")) == []
     assert breaches(scenario_of(node, f"AT 10 {outside}")) == [name]
 
 
 @pytest.mark.slow
-def test_a_run_outside_says_so_and_blames_nothing_until_the_assumption_is_dropped():
+def test_violation_outside_the_assumptions_counts_only_with_allow():
     node, lost = assuming(RELIABLE), "AT 10 DROP 0.5"
     assert "assumptions" not in verdicts(scenario_of(node))
     outside = verdicts(scenario_of(node, lost))
@@ -115,13 +115,13 @@ def test_a_run_outside_says_so_and_blames_nothing_until_the_assumption_is_droppe
     assert (dropped["invariant"].standing, "assumptions" in dropped) == ("violated", False)
 
 
-def test_a_violation_before_the_run_goes_outside_counts():
+def test_violation_before_an_assumption_is_breached_counts():
     node = assuming(rs.Assumptions(crashes=0))
     assert first_violation(scenario_of(node, "AT 10 DROP 0.5; AT 30 FAIL 2"), 1).tick < 30
     assert first_violation(scenario_of(node, "AT 10 DROP 0.5; AT 10 FAIL 2"), 1) is None
 
 
-def test_a_crash_by_an_exception_is_no_breach():
+def test_crash_by_an_exception_violates_code_even_if_no_crashes_are_assumed():
     class Careless(rs.Node):
         assumes = rs.Assumptions(crashes=0)
 
@@ -131,7 +131,7 @@ def test_a_crash_by_an_exception_is_no_breach():
     assert verdicts(scenario_of(Careless))["code"].standing == "violated"
 
 
-def test_all_peers_start_together_so_that_no_first_message_is_lost():
+def test_peers_start_together_if_the_node_assumes_reliable_links():
     assert verdicts(rs.load("MAX_NNB: 12\nTICKS: 9", node=assuming(RELIABLE)))["invariant"].kept
     assert not verdicts(rs.load("MAX_NNB: 12\nTICKS: 9", node=Fifo))["invariant"].kept
 
@@ -145,24 +145,24 @@ def test_all_peers_start_together_so_that_no_first_message_is_lost():
         (Punctual, rs.Assumptions(delay=3, skew=0, crashes="minority")),
     ],
 )
-def test_the_search_stays_within_the_assumptions_as_the_peers_see_it(base, assumptions):
+def test_search_draws_only_schedules_within_the_assumptions(base, assumptions):
     scenario, verbs = rs.load(assuming(assumptions, base), peers=5), set()
     plans = [RandomSchedules(scenario), RandomSchedules(scenario, faults=["mixed", "blackout"])]
-    for one, seed, _ in (plan.schedule(number) for plan in plans for number in range(20)):
-        assert (breaches(one, seed), first_violation(one, seed)) == ([], None), one.text
-        verbs |= {action.verb() for action in one.timeline}
+    for drawn, seed, _ in (plan.schedule(number) for plan in plans for number in range(20)):
+        assert (breaches(drawn, seed), first_violation(drawn, seed)) == ([], None), drawn.text
+        verbs |= {action.verb() for action in drawn.timeline}
     assert {"CLOG", "PAUSE"} <= verbs
     assert ("FAIL" in verbs) == bool(assumptions.crashes)
 
 
 @pytest.mark.slow
-def test_the_names_to_allow_may_have_blanks_between_them():
+def test_allow_list_may_contain_spaces():
     assert [*rs.hunt(assuming(RELIABLE, Numbered), allow="loss, duplication", schedules=1)] == []
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["loss", "duplication", "reordering"])
-def test_a_finding_names_the_fault_that_it_needs_and_allow_drops_an_assumption(name):
+def test_finding_names_the_required_fault_whether_declared_or_allowed(name):
     [found] = rs.hunt(assuming(replace(RELIABLE, **{name: True})), schedules=40)
     assert found.needs[0] == name
     assert found.advice[0].startswith("This run needs")
@@ -172,19 +172,19 @@ def test_a_finding_names_the_fault_that_it_needs_and_allow_drops_an_assumption(n
 
 
 @pytest.mark.slow
-def test_of_all_dropped_assumptions_a_finding_keeps_the_one_that_it_needs():
+def test_finding_with_allow_all_keeps_only_the_required_allowance():
     [lesson] = rs.hunt(assuming(RELIABLE), allow="all", schedules=40)
     assert rs.load(lesson.conf).allow == ",".join(lesson.needs[:1])
 
 
-def test_a_search_counts_the_runs_that_the_scenario_itself_takes_outside():
+def test_search_counts_runs_whose_base_scenario_breaches_the_assumptions():
     plan = RandomSchedules(scenario_of(assuming(RELIABLE), "AT 10 DROP 0.5"), faults=["none"])
     *_, tried = search(plan, schedules=2)
     assert (tried.broken, tried.coverage.excuses) == ({}, {"outside": 2})
 
 
 @pytest.mark.slow
-def test_a_protocol_that_is_slower_than_its_clients_is_told_of_the_timeout():
+def test_finding_for_a_slow_protocol_suggests_a_longer_operation_timeout():
     class Slow(rs.Node):
         SCENARIO = "MAX_NNB: 3\nTICKS: 120"
 
@@ -211,7 +211,7 @@ def test_a_search_that_contradicts_the_assumptions_is_refused(options, said):
 @pytest.mark.parametrize(
     "typed", ["loss,crashes", "Crashes, LOSS", "loss and crashes", "loss crashes"]
 )
-def test_names_to_allow_may_be_typed_in_any_usual_way(typed):
+def test_allow_list_accepts_common_separators_and_any_case(typed):
     scenario = scenario_of(assuming(RELIABLE), f"ALLOW: {typed}  # why not; SEED: 3")
     assert (scenario.assumptions.declared, scenario.seed) == (["duplication", "reordering"], 3)
 
@@ -219,12 +219,12 @@ def test_names_to_allow_may_be_typed_in_any_usual_way(typed):
 @pytest.mark.parametrize(
     "wrong", [{"loss": 0}, {"crashes": False}, {"delay": -1}, {"peers": (5, 3)}, {"peers": 0}]
 )
-def test_a_value_that_means_nothing_is_refused(wrong):
+def test_invalid_assumption_value_is_refused(wrong):
     with pytest.raises(ValueError, match=f"the assumption {next(iter(wrong))} must be"):
         rs.Assumptions(**wrong)
 
 
-def test_another_attribute_of_that_name_stays_the_authors():
+def test_unrelated_attribute_named_assumes_declares_no_assumptions():
     class Older(rs.Node):
         assumes = "no loss"
 
@@ -237,7 +237,7 @@ def test_another_attribute_of_that_name_stays_the_authors():
 
 
 @pytest.mark.parametrize("before", ["", "    def start(self): self."])
-def test_a_declaration_in_the_wrong_place_gets_its_cure(tmp_path, before):
+def test_misplaced_assumes_declaration_gets_a_note_with_a_fix(tmp_path, before):
     node = "import ringscope as rs\nclass Peer(rs.Node):\n    def tick(self): pass\n"
     (path := tmp_path / "peer.py").write_text(f"{node}{before}assumes = rs.Assumptions(crashes=0)")
     [note] = rs.load(path).notes
@@ -252,7 +252,7 @@ def test_the_default_scenario_is_within_the_assumptions():
 
 
 @pytest.mark.slow
-def test_chandy_and_lamport_are_right_on_their_channels_and_wrong_on_others(tmp_path):
+def test_chandy_lamport_snapshot_passes_on_fifo_channels_and_fails_with_reordering(tmp_path):
     def hunt(*options):
         words = ["hunt", str(SNAPSHOT), "--jobs", "1", "--schedules", "40", "--out", str(tmp_path)]
         return CliRunner().invoke(main, [*words, *options])

@@ -9,7 +9,7 @@ from ringscope.nodes.store_watcher import WatchedStore
 
 
 @pytest.mark.parametrize("place", ["store", "disk", "data"])
-def test_only_what_is_missing_or_disputed_is_read(place):
+def test_audit_reads_only_keys_that_are_missing_or_differ_between_peers(place):
     tables = {"same": 1, "odd": 1, "rare": 1}, {"same": 1, "odd": 1}, {"same": 1, "odd": 2}
     nodes = [
         SimpleNamespace(**{"id": peer, "store": {}, "disk": {}, place: table})
@@ -19,7 +19,7 @@ def test_only_what_is_missing_or_disputed_is_read(place):
     assert [*reads] == [("odd", 1), ("odd", 3), ("rare", 2), ("lost", 1)]
 
 
-def test_its_look_does_not_count_as_a_read_by_the_node():
+def test_audit_does_not_mark_the_store_as_read_by_the_node():
     dict.update(store := WatchedStore(), tea=1)
     node = SimpleNamespace(id=1, store=store, disk={})
     assert [*doubtful_reads([node], ["tea", "milk"], [1])] == [("milk", 1)]

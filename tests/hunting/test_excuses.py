@@ -31,20 +31,20 @@ def violation(lines, *promised):
     return first_violation(scenario, scenario.seed, promised)
 
 
-def test_a_violation_has_its_subjects_as_fields():
+def test_violation_has_fields_for_kind_key_and_exemption():
     wrong = violation(STALE)
     assert (wrong.kind, wrong.key, wrong.excuse_name) == ("wrong-answer", "coffee", "")
 
 
-def test_a_later_split_does_not_excuse_an_earlier_wrong_answer():
+def test_later_split_does_not_exempt_an_earlier_wrong_answer():
     assert violation(f"{STALE}; AT 120 PARTITION 1,2").tick < 120
 
 
-def test_a_loss_of_another_key_does_not_excuse_a_wrong_answer():
+def test_loss_of_another_key_does_not_exempt_a_wrong_answer():
     assert violation(f"{STALE}; AT 30 CREATE tea green").key == "coffee"
 
 
-def test_an_excused_wrong_answer_does_not_hide_one_about_another_key():
+def test_exempt_wrong_answer_does_not_hide_a_wrong_answer_for_another_key():
     lost = f"{STALE}; AT 30 CREATE tea green; AT 70 READ tea VIA 2"
     lost += "; AT 36 FAIL 2; AT 36 FAIL 3; AT 36 FAIL 4; AT 37 RESTART 2; AT 37 RESTART 3"
     lost += "; AT 37 RESTART 4"
@@ -54,7 +54,7 @@ def test_an_excused_wrong_answer_does_not_hide_one_about_another_key():
 
 
 @pytest.mark.slow
-def test_an_excused_removal_does_not_hide_a_later_one_without_a_fault():
+def test_exempt_removal_does_not_hide_a_later_fault_free_removal():
     class Hasty(Chatty):
         def tick(self):
             super().tick()
@@ -67,7 +67,7 @@ def test_an_excused_removal_does_not_hide_a_later_one_without_a_fault():
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("dropped", "blamed"), [({3}, None), ({2, 3}, (1, 2))])
-def test_an_excused_removal_does_not_hide_one_of_another_peer(dropped, blamed):
+def test_exempt_removal_does_not_hide_the_removal_of_another_peer(dropped, blamed):
     class Hasty(rs.Node):
         def tick(self):
             is_hasty = (self.id, self.now) == (1, 30)
@@ -79,7 +79,7 @@ def test_an_excused_removal_does_not_hide_one_of_another_peer(dropped, blamed):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("informant", "is_excused"), [(1, True), (4, False)])
-def test_a_peer_may_believe_one_that_had_an_excuse(informant, is_excused):
+def test_removal_that_follows_an_exempt_removal_by_another_peer_is_exempt(informant, is_excused):
     class Credulous(Chatty):
         def tick(self):
             super().tick()
@@ -91,7 +91,7 @@ def test_a_peer_may_believe_one_that_had_an_excuse(informant, is_excused):
 
 
 @pytest.mark.slow
-def test_a_search_says_how_many_runs_it_has_excused_and_why():
+def test_search_reports_the_number_of_exempt_runs_and_the_reasons():
     plan = RandomSchedules(quiet_scenario(), faults=["fail half", "none"], operations=10)
     *_, tried = search(plan, schedules=8)
     coverage = tried.coverage
@@ -268,16 +268,18 @@ def evidence(lines):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("name", "inside", "covered", "outside", "uncovered"), BORDERS)
-def test_an_excuse_is_as_narrow_as_its_reason(name, inside, covered, outside, uncovered):
+def test_exemption_covers_its_case_but_not_a_similar_case(
+    name, inside, covered, outside, uncovered
+):
     assert with_excuse(covered, evidence(inside), [name]).excuse_name == name
     assert with_excuse(uncovered, evidence(outside), [name]).excuse_name == ""
 
 
-def test_each_excuse_is_tested_from_both_sides():
+def test_every_exemption_has_a_boundary_test():
     assert {name for name, *_ in BORDERS} == {*EXCUSES}
 
 
-def test_the_class_survivor_finds_the_stale_read_of_rules_8_but_renumbers_no_schedule_there():
+def test_survivor_class_finds_the_rules_8_stale_read_and_keeps_schedule_numbers():
     under_8 = quiet_scenario().with_(rules=8)
     scenario, seed, _ = RandomSchedules(under_8, faults=["survivor"]).schedule(6)
     assert first_violation(scenario, seed).kind == "wrong-answer"

@@ -118,7 +118,7 @@ def hunt_in_shell(tmp_path, monkeypatch):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", MISTAKES)
-def test_search_finds_the_mistake(name):
+def test_search_finds_the_mistake_of_each_faulty_node(name):
     assert MISTAKES[name].broken in first_violated(load(name))
 
 
@@ -137,7 +137,7 @@ def test_mistake_is_found_whatever_the_attribute_with_the_data_is_called(name):
 
 
 @pytest.mark.slow
-def test_writes_after_a_calm_show_that_two_phase_commit_tolerates_no_crash():
+def test_search_finds_that_two_phase_commit_makes_no_progress_after_a_crash():
     tolerant = load("two-phase-commit", {"    TIMEOUT = 8": "    tolerates = 1\n    TIMEOUT = 8"})
     assert first_violated(tolerant) == {"progress"}
 
@@ -225,13 +225,13 @@ def reliable_sequencer(reliable="[1]"):
 
 
 @pytest.mark.slow
-def test_schedules_crash_every_peer_but_the_reliable_one():
+def test_schedules_crash_every_peer_except_the_reliable_peer():
     plan = RandomSchedules(reliable_sequencer())
     lines = [line for number in range(40) for line in plan.schedule(number).scenario.timeline]
     assert {line.peer for line in lines if isinstance(line, Fail | Leave)} == {2, 3}
 
 
-def test_every_tick_is_tried_only_for_peers_that_may_crash():
+def test_exhaustive_search_crashes_only_peers_that_are_not_reliable():
     plan = ExhaustiveSchedules(reliable_sequencer(), "FAIL", 5, 5)
     lines = [str(plan.schedule(number).scenario.timeline[0]) for number in range(plan.count)]
     assert lines == ["AT 5 FAIL 2", "AT 5 FAIL 3"]
@@ -259,7 +259,7 @@ def test_reliable_has_to_be_a_list_of_peers(value):
         rs.Assumptions(reliable=value)
 
 
-def test_reliable_is_shown_as_it_is_written():
+def test_repr_of_assumptions_shows_reliable_peers_as_a_sorted_list():
     assert repr(rs.Assumptions(reliable={2, 1})) == "rs.Assumptions(reliable=[1, 2])"
     assert rs.Assumptions(reliable=[]) == rs.Assumptions()
 
@@ -291,7 +291,7 @@ def test_search_around_a_scenario_outside_the_assumptions_does_not_pass():
 
 
 @pytest.mark.slow
-def test_search_says_that_liveness_was_never_due_with_a_peer_down(hunt_in_shell):
+def test_search_warns_if_liveness_was_never_checked_with_a_peer_down(hunt_in_shell):
     result = hunt_in_shell("elects_once", "--schedules", "16", edits={"tolerates = 1": ""})
     assert result.exit_code == 0
     assert "(0 with a peer down). If it has to hold while a peer is down, declare" in result.stdout
@@ -299,7 +299,7 @@ def test_search_says_that_liveness_was_never_due_with_a_peer_down(hunt_in_shell)
 
 
 @pytest.mark.slow
-def test_search_warns_about_a_plain_eventually_that_relapses(hunt_in_shell):
+def test_search_warns_if_an_eventually_condition_becomes_false_again(hunt_in_shell):
     result = hunt_in_shell("duel", "--schedules", "8", edits={"eventually_always": "eventually"})
     assert result.exit_code == 0
     assert "a condition became false again without a fault. If it has to stay" in result.stdout

@@ -53,7 +53,7 @@ def scenario_of(lines: str) -> Scenario:
         ),
     ],
 )
-def test_a_wrong_answer_breaks_a_guarantee_unless_it_has_an_excuse(lines: str, excuse: str) -> None:
+def test_wrong_answer_violates_a_guarantee_unless_exempt(lines: str, excuse: str) -> None:
     scenario = scenario_of(lines)
     wrong = first_violation(scenario, scenario.seed, ["consistency"])
     assert wrong is not None
@@ -101,7 +101,7 @@ def test_the_default_search_finds_each_flaw_of_rules_7(faults, name, verbs) -> N
     plan = RandomSchedules(quiet_scenario().with_(rules=7))
     for number in range(plan.faults.index(faults), 2000, len(plan.faults)):
         scenario, seed, _ = plan.schedule(number)
-        has_verbs = verbs == {one.verb() for one in scenario.timeline if isinstance(one, Fault)}
+        has_verbs = verbs == {line.verb() for line in scenario.timeline if isinstance(line, Fault)}
         if has_verbs and (broken := first_violation(scenario, seed)) and broken.property == name:
             assert first_violation(scenario.with_(rules=8), seed) is None
             return
@@ -109,13 +109,13 @@ def test_the_default_search_finds_each_flaw_of_rules_7(faults, name, verbs) -> N
 
 
 @pytest.mark.slow
-def test_a_finding_with_many_newcomers_shrinks_to_a_few() -> None:
+def test_finding_with_many_joins_shrinks_to_two_joins() -> None:
     [found] = hunt(RandomSchedules(RULES_6), first=GROWTH, schedules=1)
     verbs = [action.verb() for action in parse_scenario(found.conf, "found").timeline]
     assert verbs == ["CREATE", "JOIN", "JOIN", "READ"]
 
 
-def test_a_finding_explains_the_wrong_answer_and_not_another_of_its_tick() -> None:
+def test_finding_explains_the_wrong_answer_and_not_another_answer_of_the_same_tick() -> None:
     scenario = scenario_of(
         "MAX_NNB: 4; AT 16 LEAVE 2; AT 16 CREATE coffee old VIA 3; AT 22 CUT FROM 3 TO 1 UNTIL 25; "
         "AT 22 UPDATE coffee new VIA 3; AT 22 JOIN 2; AT 27 READ coffee VIA 3; AT 27 READ x VIA 4"
@@ -129,14 +129,14 @@ def test_a_finding_explains_the_wrong_answer_and_not_another_of_its_tick() -> No
 
 
 @pytest.mark.slow
-def test_python_hunts_under_the_given_rules() -> None:
+def test_library_hunt_uses_the_given_rules_version() -> None:
     [found] = rs.hunt(rules=6, first=17, schedules=1)
     assert "RULES: 6\n" in found.conf
     with pytest.raises(ValueError, match="a plan has the rules of its scenario"):
         rs.hunt(RandomSchedules(RULES_6), rules=6)
 
 
-def test_a_buggy_store_is_not_blamed_for_what_the_sound_one_does_too() -> None:
+def test_buggy_store_is_not_blamed_for_violations_shared_with_the_correct_store() -> None:
     plan = RandomSchedules(RULES_6.with_(store="CASE-1"))
     assert first_violation(*plan.schedule(GROWTH)[:2]) is not None
     *_, tried = search(plan, first=GROWTH, schedules=1)
@@ -160,7 +160,9 @@ def test_a_buggy_store_is_not_blamed_for_what_the_sound_one_does_too() -> None:
         ("read - 5 7 failure, delete - 8 - timeout", False),
     ],
 )
-def test_the_second_judge_knows_what_one_copy_can_answer(history: str, expected: bool) -> None:
+def test_reference_checker_decides_linearizability_of_small_histories(
+    history: str, expected: bool
+) -> None:
     calls = map(str.split, f"create a 0 4 success, {history}".split(", "))
     operations = [
         Operation(kind, value.strip("-") or None, int(start), float(end.strip("-") or inf), outcome)
@@ -169,7 +171,7 @@ def test_the_second_judge_knows_what_one_copy_can_answer(history: str, expected:
     assert is_linearizable(operations) == expected
 
 
-def test_the_second_judge_sees_a_leaver_take_a_write_with_it() -> None:
+def test_reference_checker_detects_a_write_lost_with_a_leaving_peer() -> None:
     scenario = scenario_of(
         "MAX_NNB: 2; REPLICAS: 1; AT 8 CREATE tea old; AT 11 LEAVE 2; AT 11 JOIN 3; "
         "AT 11 DELAY 2 BETWEEN 2 AND OTHERS UNTIL 14; AT 27 DELETE tea VIA 3"
@@ -178,7 +180,9 @@ def test_the_second_judge_sees_a_leaver_take_a_write_with_it() -> None:
 
 
 @pytest.mark.slow
-def test_the_second_judge_fails_rules_6(capsys: pytest.CaptureFixture[str]) -> None:
+def test_reference_checker_finds_violations_under_rules_6(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
     assert main(["44", "--rules", "6"]) == 1
     _, *rows = map(str.split, capsys.readouterr().out.splitlines())
     assert [row[0] for row in rows] == [*AIMED, "all"]
@@ -187,5 +191,5 @@ def test_the_second_judge_fails_rules_6(capsys: pytest.CaptureFixture[str]) -> N
 
 
 @pytest.mark.slow
-def test_the_second_judge_passes_the_newest_rules() -> None:
+def test_reference_checker_finds_no_violation_under_the_newest_rules() -> None:
     assert main(["77", "--rules", str(quiet_scenario().rules)]) == 0

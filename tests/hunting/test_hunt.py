@@ -33,7 +33,7 @@ def loss() -> Finding:
 
 
 @pytest.mark.slow
-def test_a_finding_is_small_and_reads_as_a_sentence(loss: Finding) -> None:
+def test_durability_finding_shrinks_to_a_create_and_a_few_crashes(loss: Finding) -> None:
     scenario = parse_scenario(loss.conf, "loss")
     create, *crashes = [action.text for action in scenario.timeline]
     assert create.split()[0] == "CREATE"
@@ -43,11 +43,11 @@ def test_a_finding_is_small_and_reads_as_a_sentence(loss: Finding) -> None:
     assert scenario.peers <= 4
 
 
-def test_it_says_what_is_wrong_and_shows_it_when_run(loss: Finding) -> None:
+def test_finding_states_the_violation_and_reproduces_the_violation_when_run(loss: Finding) -> None:
     assert loss.conf.startswith(f"# Durability is violated at tick {loss.broken.tick}. The write")
     scenario = parse_scenario(loss.conf, "loss")
     assert run_id(scenario, scenario.seed) == loss.run
-    [durability] = [one for one in judge_run(scenario) if one.name == "durability"]
+    [durability] = [verdict for verdict in judge_run(scenario) if verdict.name == "durability"]
     assert (durability.kept, durability.violated_at) == (False, loss.broken.tick)
 
 
@@ -63,13 +63,15 @@ def test_findings_are_a_generator_as_in_release_0_8(loss: Finding) -> None:
 
 
 @pytest.mark.slow
-def test_who_shares_the_work_makes_no_difference(loss: Finding) -> None:
+def test_hunt_gives_the_same_finding_with_an_executor(loss: Finding) -> None:
     with ThreadPoolExecutor(1) as executor:
         assert [*hunt(LOSSES, promise=["durability"], schedules=16, executor=executor)] == [loss]
 
 
 @pytest.mark.slow
-def test_a_first_finding_waits_for_few_other_schedules(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_search_submits_few_schedules_ahead_at_first_and_more_later(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(sys.modules[search.__module__], "AHEAD", 8)
     submitted: list[object] = []
 
@@ -94,7 +96,7 @@ def test_the_store_promises_nothing_about_a_key_whose_holders_all_crash() -> Non
     assert (tried.broken, tried.findings) == ({}, [])
 
 
-def test_nor_about_a_value_that_was_read_but_never_confirmed() -> None:
+def test_loss_of_an_unconfirmed_value_is_exempt_if_all_holders_crash() -> None:
     """The client of the create heard nothing, as its peer had crashed."""
     lines = ["16 CREATE tea old VIA 1", "19 FAIL 1", "19 READ tea VIA 3", "20 FAIL 2", "22 FAIL 3"]
     lines += ["22 FAIL 4", "22 RESTART 2", "22 RESTART 3", "22 RESTART 1", "22 RESTART 4"]
@@ -107,14 +109,14 @@ def test_nor_about_a_value_that_was_read_but_never_confirmed() -> None:
 
 
 @pytest.mark.slow
-def test_without_findings_it_only_counts(loss: Finding) -> None:
+def test_search_with_zero_findings_only_counts_violations(loss: Finding) -> None:
     *_, tried = search(LOSSES, findings=0, promise=["durability"], schedules=16)
     assert tried.findings == []
     assert tried.broken["stranded", "durability"][0] == loss.schedule
 
 
 @pytest.mark.slow
-def test_a_bug_can_be_planted() -> None:
+def test_hunt_finds_a_bug_planted_through_the_within_argument() -> None:
     """Crashed peers that nobody removes any more: lists are wrong for ever."""
 
     @contextmanager
@@ -132,17 +134,17 @@ def test_a_bug_can_be_planted() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("promise", ["durability", ["Durability"], "replicas, DURABILITY"])
-def test_a_promise_is_read_as_in_the_shell(promise: str | list[str]) -> None:
+def test_promise_argument_accepts_the_same_spellings_as_the_shell(promise: str | list[str]) -> None:
     *_, tried = search(LOSSES, findings=0, promise=promise, schedules=8)
     assert ("stranded", "durability") in tried.broken
 
 
 @pytest.mark.parametrize("faults", ["loss,crash", "Loss, CRASH,", ["LOSS", "crash"]])
-def test_and_so_are_the_classes_of_faults(faults: str | list[str]) -> None:
+def test_faults_argument_accepts_the_same_spellings_as_the_shell(faults: str | list[str]) -> None:
     assert RandomSchedules(quiet_scenario(), faults=faults).faults == ("loss", "crash")
 
 
-def test_no_class_means_the_usual_ones() -> None:
+def test_empty_list_of_fault_classes_selects_the_defaults() -> None:
     assert RandomSchedules(quiet_scenario(), faults=[]) == RandomSchedules(quiet_scenario())
 
 
@@ -162,12 +164,12 @@ def test_no_class_means_the_usual_ones() -> None:
         ({"plan": LOSSES, "faults": ["loss"]}, "a plan has its own faults"),
     ],
 )
-def test_the_library_refuses_at_once_what_the_shell_refuses(given: dict, said: str) -> None:
+def test_library_hunt_refuses_invalid_arguments_immediately(given: dict, said: str) -> None:
     with pytest.raises(ValueError, match=said):
         rs.hunt(**given)
 
 
-def test_a_systematic_search_must_have_something_to_try() -> None:
+def test_exhaustive_search_refuses_an_empty_range() -> None:
     last = ExhaustiveSchedules(quiet_scenario(), "FAIL", first=199)
     assert [*search(last, first=9)][-1].schedules.total() == 1
     with pytest.raises(ScenarioError, match="first must be a whole number from 0 to 9"):

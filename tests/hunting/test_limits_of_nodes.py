@@ -57,7 +57,7 @@ def calm_swarms(schedules, count):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("claim", "peers"), [("1", 5), ("'minority'", 3)])
-def test_a_single_server_does_not_tolerate_a_crash(claim, peers):
+def test_hunt_finds_that_a_single_server_does_not_tolerate_a_crash(claim, peers):
     source = SERVER.replace("tolerates = 0", f"tolerates = {claim}")
     [finding] = hunt(plan(source), schedules=100)
     small = parse_scenario(finding.conf, "finding")
@@ -67,8 +67,8 @@ def test_a_single_server_does_not_tolerate_a_crash(claim, peers):
 
 
 @pytest.mark.slow
-def test_no_peer_stays_down_unless_the_node_tolerates_that():
-    assert {one[:2] for one in calm_swarms(plan(SERVER), 8)} == {(None, 0)}
+def test_swarm_restarts_all_crashed_peers_if_the_node_tolerates_no_crash():
+    assert {played[:2] for played in calm_swarms(plan(SERVER), 8)} == {(None, 0)}
 
 
 @pytest.mark.slow
@@ -95,7 +95,7 @@ class Closed(rs.Node):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["abd", "paxos", "raft"])
-def test_the_examples_tolerate_a_minority(name):
+def test_example_nodes_tolerate_the_crash_of_a_minority(name):
     played = [*calm_swarms(RandomSchedules(scenario_of(find_node(name))), 6)]
     assert [broken for broken, _, _ in played if broken] == []
     assert all(down in (0, (peers - 1) // 2) for _, down, peers in played)
@@ -125,7 +125,7 @@ class Register(rs.Node):
 
 
 @pytest.mark.slow
-def test_a_finding_names_the_command_that_explains_it(monkeypatch, tmp_path):
+def test_finding_prints_a_working_why_command(monkeypatch, tmp_path):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "ids.py").write_text(SERVER.replace("self.disk", "self.__dict__"))
     said = CliRunner().invoke(main, "hunt ids.py --jobs 1").output

@@ -74,7 +74,7 @@ def hunt(file, *options):
 
 
 @pytest.mark.slow
-def test_the_shell_names_each_gap_in_a_line(echo):
+def test_hunt_prints_each_coverage_gap_on_a_separate_line(echo):
     assert hunt(echo).stdout.splitlines()[-7:-2] == [
         "Lines reached: 7 of 9. Conditions both true and false: 3 of 6.",
         "  echo.py:11-12 in on_ping, never reached: self.lost = sender",
@@ -85,14 +85,14 @@ def test_the_shell_names_each_gap_in_a_line(echo):
 
 
 @pytest.mark.slow
-def test_a_long_list_is_cut_unless_it_is_asked_for(echo):
+def test_long_list_of_coverage_gaps_is_truncated_without_the_coverage_option(echo):
     echo.write_text(ECHO + "".join(f"\n    def unused{n}(self):\n        pass\n" for n in range(9)))
     assert "\n  and 7 more; --coverage lists all\n" in hunt(echo).stdout
     assert hunt(echo, "--coverage").stdout.count("\n  echo.py:") == 13
 
 
 @pytest.mark.slow
-def test_json_has_it_only_on_request_and_after_the_findings(echo):
+def test_json_output_has_coverage_only_on_request_and_after_the_findings(echo):
     assert hunt(echo, "--json").stdout == ""
     echo.write_text(ECHO.replace("self.late = sender", "raise ValueError"))
     finding, last = map(json.loads, hunt(echo, "--json", "--coverage").stdout.splitlines())
@@ -112,7 +112,7 @@ def test_a_helper_in_another_file_is_covered(echo):
 
 
 @pytest.mark.slow
-def test_it_is_the_same_in_threads_and_in_other_processes(echo):
+def test_code_coverage_is_the_same_in_threads_and_in_other_processes(echo):
     with ThreadPoolExecutor(3) as threads, ProcessPoolExecutor(1, get_context("spawn")) as other:
         for node, file in (echo, "echo.py"), (in_a_cell(ECHO), "Echo"):
             for executor in None, threads, other:
@@ -120,7 +120,7 @@ def test_it_is_the_same_in_threads_and_in_other_processes(echo):
 
 
 @pytest.mark.slow
-def test_it_is_the_same_on_dask():
+def test_code_coverage_is_the_same_on_dask():
     distributed = pytest.importorskip("distributed")
     options = {"host": "127.0.0.1", "dashboard_address": None, "threads_per_worker": 2}
     with distributed.Client(n_workers=1, **options) as client:
@@ -128,7 +128,7 @@ def test_it_is_the_same_on_dask():
 
 
 @pytest.mark.slow
-def test_nothing_is_said_of_code_whose_text_is_unknown():
+def test_no_coverage_is_reported_for_code_without_source_text():
     coverage = searched(in_a_cell(ECHO.replace("99", "999"), is_kept=False))
     assert coverage.code == CodeCoverage()
     assert "Lines" not in str(coverage)

@@ -65,14 +65,14 @@ def test_a_finding_says_if_an_assumption_would_not_rule_out_its_violation():
     assert "It would not help to assume loss=False" in sentences
 
 
-def test_a_bug_that_needs_no_fault_is_shown_without_one():
+def test_bug_that_needs_no_fault_is_reported_without_faults():
     finding = found_in(Unlucky, replace(RELIABLE, loss=True), faults="loss")
     assert (finding.actions, finding.needs, finding.advice) == ([], [], [])
     scenario = rs.load(finding.conf)
     assert first_violation(scenario, scenario.seed) == finding.broken
 
 
-def test_a_dropped_assumption_excuses_a_node_only_as_far_as_was_tried():
+def test_dropped_assumption_is_blamed_only_if_a_search_within_assumptions_passes():
     finding = found_in(Letters, RELIABLE, allow="loss", faults="loss")
     assert finding.needs == ["loss"]
     assert finding.advice[0].endswith("Within its assumptions, 30 schedules violated nothing.")
@@ -91,9 +91,7 @@ def test_an_error_in_the_trial_of_an_assumption_does_not_lose_the_finding(monkey
 
 
 @pytest.mark.parametrize(("is_fragile", "needs"), [(False, ["peers"]), (True, [])])
-def test_a_small_group_is_a_need_only_if_the_search_finds_nothing_in_a_larger_one(
-    is_fragile, needs
-):
+def test_small_group_is_blamed_only_if_the_search_passes_in_a_larger_group(is_fragile, needs):
     class Crowded(rs.Node):
         SCENARIO = "MAX_NNB: 3\nTICKS: 40"
 
@@ -110,7 +108,7 @@ def test_a_small_group_is_a_need_only_if_the_search_finds_nothing_in_a_larger_on
 
 
 @pytest.mark.parametrize("needs_loss", [True, False])
-def test_a_lost_disk_is_blamed_only_if_the_run_goes_well_with_it(needs_loss):
+def test_lost_disk_is_blamed_only_if_the_run_passes_with_the_disk_kept(needs_loss):
     class Keeper(rs.Node):
         def start(self):
             self.is_right = self.now == 0 or (needs_loss and "seen" in self.disk)
@@ -125,7 +123,7 @@ def test_a_lost_disk_is_blamed_only_if_the_run_goes_well_with_it(needs_loss):
     assert any("without its disk" in line for line in finding.advice) == needs_loss
 
 
-def test_a_supposed_assumption_gives_the_schedules_of_a_declared_one():
+def test_supposed_and_declared_assumptions_give_the_same_schedules():
     declared = RandomSchedules(rs.load(type("Letters", (Letters,), {"assumes": RELIABLE})))
     supposed = RandomSchedules(rs.load(Letters).supposing(RELIABLE))
     for number in range(5):

@@ -49,7 +49,7 @@ def lines(node, **plan):
     plan = RandomSchedules(rs.load(node), **plan)
     # A swarm schedule has to be played to be known, so a few must do.
     numbers = [n for n in range(200) if n < 6 or isinstance(plan.draw(n), Schedule)]
-    return [one.text for number in numbers for one in plan.schedule(number).scenario.timeline]
+    return [line.text for number in numbers for line in plan.schedule(number).scenario.timeline]
 
 
 def verbs(node, **plan):
@@ -57,13 +57,13 @@ def verbs(node, **plan):
 
 
 @pytest.mark.slow
-def test_clients_ask_only_what_a_node_handles_and_write_numbers_if_its_own_do():
+def test_search_uses_only_handled_operations_and_numeric_values_like_the_scenario():
     assert verbs(Register, faults=["none"]) == {"CREATE", "READ"}
     assert all(line.split()[2].isdecimal() for line in lines(Register) if "CREATE" in line)
 
 
 @pytest.mark.slow
-def test_peers_without_lists_are_fixed_and_disks_in_use_are_kept():
+def test_search_keeps_the_group_of_a_node_without_member_lists_and_keeps_used_disks():
     assert verbs("store") - verbs("raft") >= {"JOIN", "LEAVE", "CHURN"}
     assert {line.split()[-1] for line in lines("raft") if "RESTART" in line} == {"KEEP"}
     assert {"JOIN", "CHURN"} <= verbs("raft", faults=["members", "churn"])
@@ -86,7 +86,7 @@ def test_a_lost_write_counts_until_two_peers_have_lost_their_state(node, peers, 
     assert bool(first_violation(scenario, 1)) == counts
 
 
-def test_a_partition_excuses_a_false_removal_but_no_wrong_answer():
+def test_partition_exempts_a_false_removal_but_not_a_wrong_answer():
     text = "MAX_NNB: 6\nTICKS: 80\nAT 20 PARTITION 1-3 | 4-6\n"
     detector = rs.load(text, node="gossip")
     assert first_violation(detector, 1, ["accuracy"]).excuse
@@ -106,16 +106,16 @@ def test_a_false_removal_without_a_fault_counts():
 def test_an_exception_is_a_finding_whatever_is_promised(capsys):
     [found] = rs.hunt(Careless, promise=["progress"], schedules=20)
     assert "KeyError" in found.broken.text
-    assert [one.verb() for one in rs.load(found.conf).timeline] == ["READ"]
+    assert [line.verb() for line in rs.load(found.conf).timeline] == ["READ"]
     assert "reading" not in capsys.readouterr().out
 
 
-def test_a_property_that_is_not_judged_cannot_be_promised():
+def test_property_that_does_not_apply_to_the_node_cannot_be_promised():
     with pytest.raises(ScenarioError, match="no property 'accuracy' of Register"):
         next(rs.hunt(Register, promise=["accuracy"]))
 
 
-def test_a_node_that_depends_on_earlier_runs_gets_a_sentence(tmp_path):
+def test_node_that_depends_on_earlier_runs_is_refused_with_an_explanation(tmp_path):
     (tmp_path / "moody.py").write_text(
         'from ringscope import Node\nSCENARIO = "MAX_NNB: 1\\nTICKS: 40"\nimport logging\n'
         "class Moody(Node):\n  def start(self):\n"
@@ -128,7 +128,7 @@ def test_a_node_that_depends_on_earlier_runs_gets_a_sentence(tmp_path):
 
 
 @pytest.mark.slow
-def test_raft_survives_each_class():
+def test_short_hunt_finds_nothing_in_raft():
     assert [*rs.hunt("raft", schedules=15)] == []
 
 

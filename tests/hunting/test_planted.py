@@ -23,12 +23,12 @@ def violation(bug, node):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", BUGS)
-def test_a_scenario_shows_the_bug_and_the_sound_node_passes_it(bug):
+def test_scenario_of_a_planted_bug_fails_the_buggy_node_and_passes_the_correct_node(bug):
     assert violation(bug, bug) is not None
     assert violation(bug, bug.partition("-")[0]) is None
 
 
-def test_every_scenario_has_its_bug_and_the_manual_counts_them():
+def test_planted_bugs_match_their_scenarios_and_the_manual():
     assert {path.stem for path in SHOWN.iterdir()} == {*BUGS}
     page = (SHOWN.parents[2] / "docs/explanation/why-and-search.md").read_text(encoding="utf-8")
     assert f"plants {len(BUGS)} more" in page
@@ -40,24 +40,24 @@ def test_every_scenario_has_its_bug_and_the_manual_counts_them():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", ["raft-figure-8", "abd-no-write-back", "backup-local-read"])
-def test_the_search_finds_it(bug):
+def test_search_finds_the_planted_bug(bug):
     assert any(tried.broken for tried in search(RandomSchedules(planted_scenario(bug)), 0, 600))
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("node", SOUND)
-def test_a_sound_node_raises_no_alarm(node):
+def test_search_finds_nothing_in_the_correct_nodes(node):
     *_, tried = search(RandomSchedules(planted_scenario(node), seed=20), 0, 48)
     assert (tried.schedules.total(), tried.broken) == (48, {})
 
 
 @pytest.mark.slow
 @pytest.mark.posix("the benchmarks")
-def test_the_benchmark_counts_a_bug_that_it_gives_up_on_as_missed():
+def test_benchmark_counts_a_timed_out_search_as_a_missed_bug():
     from ringscope.benchmarks.suite import run_suite
 
     results = run_suite(["bugs"], replace(QUICK, repeats=1, bugs=1, bug_seconds=0))
-    assert [(one.name, one.median, one.met) for one in results.figures] == [
+    assert [(figure.name, figure.median, figure.met) for figure in results.figures] == [
         ("bug.raft-figure-8", 0, None),
         ("bugs.found", 0, False),
     ]

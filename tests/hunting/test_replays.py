@@ -30,18 +30,20 @@ def played(node, fault, weather, monkeypatch):
     swarm = RandomSchedules(rs.load(node), faults=["swarm"]).draw(1)
     cluster = Cluster(swarm.scenario, seed=1, trace=False, is_lean=True)
     swarm.play(cluster, EventDispatcher(()))
-    return swarm, [one.disk for one in cluster.nodes]
+    return swarm, [peer.disk for peer in cluster.nodes]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("weather", [Weather(), Weather(late=100, twice=100, jitter=3, loss=10)])
 @pytest.mark.parametrize("fault", ["isolate", "stall", "lag", "pause", "crash"])
-def test_its_line_delivers_the_same_message_at_the_same_place(fault, weather, monkeypatch):
+def test_scenario_line_of_a_message_replay_reproduces_the_same_deliveries(
+    fault, weather, monkeypatch
+):
     swarm, heard = played(Scribe, fault, weather, monkeypatch)
-    assert {one.number for one in swarm.replayed} == {1, 2}
+    assert {replay.number for replay in swarm.replayed} == {1, 2}
     again = Cluster(parse_scenario(swarm.played.text, "again"), seed=1)
     play(again, EventDispatcher(()))
-    assert [one.disk for one in again.nodes] == heard
+    assert [peer.disk for peer in again.nodes] == heard
 
 
 @pytest.mark.parametrize(
@@ -53,7 +55,7 @@ def test_its_line_delivers_the_same_message_at_the_same_place(fault, weather, mo
         ({"delay": 5}, False),
     ],
 )
-def test_there_is_none_outside_the_assumptions(assumed, has_replays, monkeypatch):
+def test_messages_are_replayed_only_if_the_assumptions_allow(assumed, has_replays, monkeypatch):
     class Assuming(Scribe):
         assumes = rs.Assumptions(**assumed)
 

@@ -26,7 +26,7 @@ def clock(monkeypatch):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("jobs", [0, 2])
-def test_it_ends_within_a_batch_and_within_a_run(clock, jobs):
+def test_time_limit_stops_the_search_in_the_middle_of_a_batch_or_run(clock, jobs):
     clock(0.001)
     with ThreadPoolExecutor(2) as threads:
         *_, tried = search(LOSSES, schedules=None, seconds=0.5, executor=threads if jobs else None)
@@ -34,7 +34,7 @@ def test_it_ends_within_a_batch_and_within_a_run(clock, jobs):
     assert time_limit.now() < 0.5 + 0.3
 
 
-def test_without_any_time_it_still_judges_one_quick_schedule(clock):
+def test_search_with_zero_seconds_still_checks_a_single_schedule(clock):
     clock(0.001)
     [tried] = search(LOSSES, seconds=0)
     assert tried.schedules.total() == 1

@@ -25,13 +25,15 @@ def events_of(scenario, seed, is_lean):
     cluster.hosting.is_watched = False
     while not cluster.finished:
         events += cluster.step()
-        sent.append([(source, to, one.kind) for source, to, one in cluster.network.store_sent])
+        sent.append(
+            [(source, to, message.kind) for source, to, message in cluster.network.store_sent]
+        )
     return events, sent
 
 
 def settled(summaries):
     """Return them without the counts of open verdicts, which the search does not read."""
-    return [replace(one, checked=None) if one.standing == "open" else one for one in summaries]
+    return [replace(item, checked=None) if item.standing == "open" else item for item in summaries]
 
 
 def compare(scenario, seed):
@@ -43,9 +45,9 @@ def compare(scenario, seed):
     EventDispatcher(observers).dispatch(events)
     summaries = summarize_properties(monitor.changes)
     assert settled(judge_events(scenario, events)) == settled(summaries)
-    violated = (one for one in summaries if one.violated_at is not None)
-    return {(one.name, "recovered" if one.kept else "violated") for one in violated} | {
-        (one.name, "outside") for one in summaries if one.kind == "outside"
+    violated = (item for item in summaries if item.violated_at is not None)
+    return {(item.name, "recovered" if item.kept else "violated") for item in violated} | {
+        (item.name, "outside") for item in summaries if item.kind == "outside"
     }
 
 
@@ -83,7 +85,7 @@ class Moody(rs.Node):
 
     @staticmethod
     def eventually(nodes):
-        return all(one.now >= one.awake for one in nodes)
+        return all(node.now >= node.awake for node in nodes)
 
 
 class Assuming(Moody):
@@ -108,19 +110,21 @@ LOSS = "AT 100 DROP 1 UNTIL 103\n"
         (Assuming, 160, "AT 1 DROP 1 UNTIL 8\n" + SULKS + CHEERS_UP, {("assumptions", "outside")}),
     ],
 )
-def test_each_way_to_fail_and_to_recover(node, ticks, lines, expected):
+def test_search_shortcuts_keep_verdicts_for_each_kind_of_violation_and_recovery(
+    node, ticks, lines, expected
+):
     assert expected <= compare(rs.load(f"MAX_NNB: 3\nTICKS: {ticks}\n{lines}", node=node), 1)
 
 
 @pytest.mark.slow
-def test_in_drawn_schedules_with_faults_of_every_class():
+def test_search_shortcuts_keep_verdicts_under_faults_of_every_class():
     scenario = rs.load("MAX_NNB: 3\nTICKS: 160", node=Moody)
     seen = compare_schedules(scenario, 30) | compare_schedules(scenario, 20, faults=[*CLASSES])
     assert len(seen) > 1
 
 
 @pytest.mark.slow
-def test_in_the_scenario_of_each_planted_bug():
+def test_search_shortcuts_keep_verdicts_for_each_planted_bug():
     for bug in BUGS:
         text = (Path(__file__).parent / "shown" / f"{bug}.conf").read_text(encoding="utf-8")
         scenario = parse_with_node(text, bug, bug, planted_scenario(bug).code)
@@ -129,11 +133,11 @@ def test_in_the_scenario_of_each_planted_bug():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("node", ["raft", "counter", "swim", "store", None])
-def test_in_schedules_of_the_examples_and_the_store(node):
+def test_search_shortcuts_keep_verdicts_for_the_examples_and_the_store(node):
     compare_schedules(rs.load(node) if node else quiet_scenario(), 5)
 
 
-def test_a_property_with_its_own_judgement_does_not_inherit_that_it_can_wait():
+def test_property_that_overrides_judge_does_not_inherit_can_wait():
     class Stricter(Code):
         def judge(self, now):
             return super().judge(now)

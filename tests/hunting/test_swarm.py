@@ -59,7 +59,7 @@ class Monarchy(rs.Node):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("node", ["raft", "abd", "cassandra", None])
-def test_its_text_plays_the_same_run(node):
+def test_scenario_text_of_a_swarm_schedule_reproduces_the_same_run(node):
     if node == "cassandra":  # it assumes a bound on skew, so its clocks jump again and again
         base = rs.load(node)
     else:
@@ -77,7 +77,7 @@ def test_its_text_plays_the_same_run(node):
         assert sorted(map(str, live)) == sorted(map(str, again))
 
 
-def test_it_learns_who_is_prominent_and_how_small_the_group_may_be():
+def test_survey_finds_prominent_roles_and_workable_group_sizes():
     sizes, triggers = survey(rs.load(Monarchy))
     assert {*sizes} == {4, 5}
     assert triggers.prominent == [Trigger("role", "role = king")]
@@ -85,7 +85,7 @@ def test_it_learns_who_is_prominent_and_how_small_the_group_may_be():
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("node", "servers"), [("backup", [0]), ("vr", []), ("abd", [])])
-def test_a_server_is_a_peer_whose_job_no_other_takes_over(node, servers):
+def test_survey_identifies_a_server_only_if_no_other_peer_takes_over_its_job(node, servers):
     assert survey(planted_scenario(node)).triggers.servers == servers
 
 
@@ -95,36 +95,36 @@ def faults_of(phase, scenario, monkeypatch, **features):
     monkeypatch.setattr("ringscope.hunting.swarm.draw_tactic", lambda *_: tactic)
     plan = RandomSchedules(scenario, faults=["swarm"], operations=0)
     timelines = [plan.schedule(number).scenario.timeline for number in range(1, 5)]
-    return [one for timeline in timelines for one in timeline if one.tick >= 10]
+    return [fault for timeline in timelines for fault in timeline if fault.tick >= 10]
 
 
-def test_a_shunned_peer_loses_only_the_server_which_is_spared(monkeypatch):
+def test_shun_fault_cuts_a_peer_off_from_the_server_only(monkeypatch):
     phase = Phase(Start(patience=10), Target("any"), "shun")
     cuts = faults_of(phase, planted_scenario("backup"), monkeypatch, spares_servers=True)
-    assert {(one.verb(), one.links.targets, one.links.both) for one in cuts} == {
+    assert {(cut.verb(), cut.links.targets, cut.links.both) for cut in cuts} == {
         ("CUT", (1,), True)
     }
-    assert {one.links.sources for one in cuts} == {(2,), (3,), (4,)}
+    assert {cut.links.sources for cut in cuts} == {(2,), (3,), (4,)}
 
 
-def test_a_stranded_peer_keeps_only_the_server(monkeypatch):
+def test_strand_fault_cuts_a_peer_off_from_all_but_the_server(monkeypatch):
     phase = Phase(Start(patience=10), Target("any"), "strand")
     cuts = faults_of(phase, planted_scenario("backup"), monkeypatch, spares_servers=True)
-    assert {frozenset(one.peers) for one in cuts} == {frozenset({2, 3, 4})}
+    assert {frozenset(cut.peers) for cut in cuts} == {frozenset({2, 3, 4})}
 
 
-def test_one_peer_bridges_a_cut(monkeypatch):
+def test_bridge_fault_leaves_a_single_peer_connected_to_both_sides(monkeypatch):
     cuts = faults_of(
         Phase(Start(patience=10), Target("any"), "bridge"), rs.load(Monarchy), monkeypatch
     )
-    assert {len({*one.peers}) for one in cuts} == {4}
+    assert {len({*cut.peers}) for cut in cuts} == {4}
 
 
-def test_a_jam_lasts_as_long_as_the_fault_of_its_phase(monkeypatch):
+def test_jammed_messages_are_dropped_for_as_long_as_the_fault_of_the_phase(monkeypatch):
     phase = Phase(Start(patience=10), Target("any"), "isolate", End(90, "next"), jam="decree")
     faults = faults_of(phase, rs.load(Monarchy), monkeypatch)
     cuts, jams = (
-        [(one.tick, one.until) for one in faults if one.verb() == verb]
+        [(fault.tick, fault.until) for fault in faults if fault.verb() == verb]
         for verb in ("CUT", "DROP MESSAGES")
     )
     assert cuts == jams == [(11, 21), (21, 31), (31, 41)] * 4
@@ -146,24 +146,22 @@ class Diarist(rs.Node):
         (Start([Trigger("settled")], silence=13), {31}),
     ],
 )
-def test_a_phase_starts_after_a_step_or_when_none_has_come_for_a_while(
-    start, possible, monkeypatch
-):
+def test_phase_starts_after_a_step_or_after_a_period_without_steps(start, possible, monkeypatch):
     cuts = faults_of(Phase(start, Target("any"), "isolate"), rs.load(Diarist), monkeypatch, most=1)
-    assert {one.tick for one in cuts} == possible
+    assert {cut.tick for cut in cuts} == possible
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("node", "kinds"), [("reconf", ["toggle"]), ("vr", []), ("dynamo", [])])
-def test_an_operation_that_names_peers_may_change_the_group(node, kinds):
+def test_survey_treats_an_operation_that_names_peers_as_a_reconfiguration(node, kinds):
     assert survey(planted_scenario(node)).triggers.regrouping == kinds
 
 
-def test_the_messages_of_a_peer_that_lags_are_late_and_not_lost(monkeypatch):
+def test_lag_fault_delays_messages_without_dropping_any(monkeypatch):
     phase = Phase(Start(patience=10), Target("any"), "lag")
     delays = faults_of(phase, planted_scenario("paxos"), monkeypatch)
-    assert {one.verb() for one in delays} == {"DELAY"}
-    assert all(10 <= one.ticks[0] == one.ticks[1] <= 45 for one in delays)
+    assert {delay.verb() for delay in delays} == {"DELAY"}
+    assert all(10 <= delay.ticks[0] == delay.ticks[1] <= 45 for delay in delays)
 
 
 @pytest.mark.parametrize(("skew", "jumps"), [(None, set()), (0, set()), (7, {-7, 7})])
@@ -178,10 +176,10 @@ def test_clocks_jump_with_a_fault_by_the_bound_that_a_node_assumes(skew, jumps, 
     faults = faults_of(
         Phase(Start(patience=10), Target("any"), "isolate"), rs.load(Clocks), monkeypatch
     )
-    assert {one.by for one in faults if one.verb() == "SKEW"} == jumps
+    assert {fault.by for fault in faults if fault.verb() == "SKEW"} == jumps
 
 
-def test_the_lines_and_the_group_of_a_users_scenario_stay():
+def test_swarm_keeps_the_lines_and_group_size_of_a_users_scenario():
     base = rs.load("MAX_NNB: 5\nTICKS: 60\nAT 20 PAUSE 1 UNTIL 30", node=Monarchy)
     for number in range(4):
         made = RandomSchedules(base).schedule(number).scenario
@@ -190,7 +188,7 @@ def test_the_lines_and_the_group_of_a_users_scenario_stay():
 
 
 @pytest.mark.slow
-def test_a_search_without_a_finding_says_what_it_has_reached(tmp_path):
+def test_search_without_a_finding_reports_reached_handlers_roles_and_messages(tmp_path):
     found = rs.hunt(Monarchy, schedules=8)
     assert [*found] == []
     *sorts, states, left_out = found.coverage.lines
@@ -203,7 +201,7 @@ def test_a_search_without_a_finding_says_what_it_has_reached(tmp_path):
     assert states.startswith(f"{found.coverage.states} abstract states, ")
 
 
-def test_roles_that_a_file_assigns_are_missed_and_new_states_are_told(tmp_path):
+def test_coverage_reports_unreached_roles_and_whether_new_states_still_appear(tmp_path):
     (path := tmp_path / "late.py").write_text(
         'from ringscope import Node\nSCENARIO = "MAX_NNB: 1\\nTICKS: 9"\nclass Late(Node):\n'
         '  def tick(self):\n    self.age, self.role = 1, "old" if self.now > 99 else "young"\n'
@@ -219,7 +217,7 @@ def test_roles_that_a_file_assigns_are_missed_and_new_states_are_told(tmp_path):
 
 
 @pytest.mark.slow
-def test_a_node_that_halts_after_a_fault_is_told_how_to_allow_that():
+def test_finding_for_a_node_that_halts_after_a_fault_suggests_dropping_progress():
     class Mortal(rs.Node):
         SCENARIO = "MAX_NNB: 1\nTICKS: 60"
 
@@ -239,7 +237,7 @@ def test_a_node_that_halts_after_a_fault_is_told_how_to_allow_that():
 
 
 @pytest.mark.slow
-def test_a_dask_cluster_finds_the_same():
+def test_hunt_gives_the_same_findings_on_dask():
     from distributed import Client
 
     plan = RandomSchedules(planted_scenario("lease-no-grace"))
@@ -248,7 +246,7 @@ def test_a_dask_cluster_finds_the_same():
 
 
 @pytest.mark.slow
-def test_a_finding_is_the_same_elsewhere_and_shrinks_step_by_step():
+def test_finding_is_the_same_with_pickled_tasks_and_shrinks_step_by_step():
     plan, lines = RandomSchedules(planted_scenario("lease-from-grant")), []
     for tried in search(plan, executor=Elsewhere()):
         lines += [tried.lines] * tried.shrinking
@@ -261,7 +259,7 @@ def test_a_finding_is_the_same_elsewhere_and_shrinks_step_by_step():
 
 
 @pytest.mark.slow
-def test_duplication_ends_before_it_floods_peers_that_forward(monkeypatch):
+def test_duplication_ends_before_flooding_peers_that_forward_messages(monkeypatch):
     class Relay(rs.Node):
         SCENARIO = "MAX_NNB: 3\nTICKS: 100"
 
@@ -282,14 +280,12 @@ def test_duplication_ends_before_it_floods_peers_that_forward(monkeypatch):
     monkeypatch.setattr("ringscope.hunting.swarm.draw_tactic", lambda *_: tactic)
     plan = RandomSchedules(rs.load(Relay), faults=["swarm"])
     schedules = [plan.schedule(number) for number in range(2)]
-    assert all("DUPLICATE MESSAGES" in one.scenario.text for one in schedules)
-    assert [first_violation(*one[:2]) for one in schedules] == [None] * 2
+    assert all("DUPLICATE MESSAGES" in drawn.scenario.text for drawn in schedules)
+    assert [first_violation(*drawn[:2]) for drawn in schedules] == [None] * 2
 
 
 @pytest.mark.parametrize(("skew", "is_found"), [(None, True), (0, False)])
-def test_a_clock_may_begin_anew_at_a_restart_unless_it_is_assumed_right(
-    skew, is_found, monkeypatch
-):
+def test_restart_may_reset_the_clock_unless_the_node_assumes_no_skew(skew, is_found, monkeypatch):
     class Stamped(rs.Node):
         SCENARIO = "MAX_NNB: 3\nTICKS: 60"
         uses_disk, assumes = True, rs.Assumptions(skew=skew)

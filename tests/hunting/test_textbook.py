@@ -66,7 +66,7 @@ def wrong(name, folder):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", MISTAKES)
-def test_the_default_search_convicts_the_classic_mistake(name, tmp_path):
+def test_default_search_finds_the_classic_mistake_in_each_textbook_algorithm(name, tmp_path):
     first = FIRST_SHOWN.get(name, 0)
     [finding] = rs.hunt(wrong(name, tmp_path), first=first, schedules=2000 - first)
     assert finding.broken.property == MISTAKES[name].broken
@@ -78,10 +78,10 @@ def test_the_default_search_convicts_the_classic_mistake(name, tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", MISTAKES)
-def test_it_finds_nothing_in_the_sound_version(name):
+def test_search_finds_nothing_in_the_correct_textbook_algorithms(name):
     assert not [*rs.hunt(sound(name), schedules=64)]
 
 
-def test_the_manual_lists_them_all():
+def test_manual_lists_all_textbook_algorithms():
     manual = (HERE.parents[1] / "docs/reference/assumptions.md").read_text("utf-8")
     assert re.findall(r"textbook/(\w+)\.py", manual) == [*MISTAKES]

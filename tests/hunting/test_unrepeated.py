@@ -28,7 +28,7 @@ def judged_by(monkeypatch, judge):
 
     def first_violation(scenario, *arguments, is_lean=False, on_checked=None):
         played(scenario, *arguments[:3])
-        return judge(scenario, is_lean or any(one is True for one in arguments))
+        return judge(scenario, is_lean or any(argument is True for argument in arguments))
 
     monkeypatch.setattr(attempts, "first_violation", first_violation)
 
@@ -38,7 +38,7 @@ def hunt(faults="swarm", **options):
 
 
 @pytest.mark.parametrize("faults", ["swarm", "pause"])
-def test_one_that_shows_only_once_is_a_finding_with_its_whole_schedule(monkeypatch, faults):
+def test_unrepeatable_violation_is_reported_with_its_whole_schedule(monkeypatch, faults):
     judged_by(monkeypatch, lambda _, is_lean: SEEN if is_lean else None)
     [finding] = hunt(faults, findings=2)
     assert (finding.broken, finding.schedule, finding.is_repeatable) == (SEEN, 0, False)
@@ -48,7 +48,7 @@ def test_one_that_shows_only_once_is_a_finding_with_its_whole_schedule(monkeypat
 
 
 @pytest.mark.slow
-def test_one_that_is_lost_in_shrinking_keeps_the_lines_that_showed_it(monkeypatch):
+def test_violation_lost_in_shrinking_is_reported_with_the_lines_that_caused_it(monkeypatch):
     judged_by(monkeypatch, lambda run, is_lean: SEEN if is_lean or run.timeline else None)
     [finding] = hunt()
     assert (finding.is_repeatable, bool(finding.actions)) == (False, True)
@@ -57,7 +57,7 @@ def test_one_that_is_lost_in_shrinking_keeps_the_lines_that_showed_it(monkeypatc
 
 @pytest.mark.slow
 @pytest.mark.parametrize("is_repeatable", [True, False])
-def test_one_that_shows_only_in_a_worker_says_so(monkeypatch, is_repeatable):
+def test_violation_seen_only_in_a_worker_is_reported_as_unrepeatable(monkeypatch, is_repeatable):
     judged_by(
         monkeypatch, lambda *_: SEEN if is_repeatable or current_thread() != main_thread() else None
     )
@@ -68,7 +68,9 @@ def test_one_that_shows_only_in_a_worker_says_so(monkeypatch, is_repeatable):
 
 
 @pytest.mark.parametrize(("repeats", "findings"), [(True, 0), (False, 1)])
-def test_liveness_that_replays_have_put_off_is_no_violation(monkeypatch, repeats, findings):
+def test_liveness_violation_explained_by_message_replays_is_not_a_finding(
+    monkeypatch, repeats, findings
+):
     early = [Violation("eventually", 7, "It is still false.")]
     monkeypatch.setattr(Swarm, "replayed", property(lambda swarm: [*swarm.scenario.timeline]))
     judged_by(
@@ -78,7 +80,7 @@ def test_liveness_that_replays_have_put_off_is_no_violation(monkeypatch, repeats
     assert len(hunt()) == findings
 
 
-def test_an_error_in_shrinking_does_not_take_the_violation_with_it(monkeypatch):
+def test_error_in_shrinking_does_not_lose_the_violation(monkeypatch):
     def refuse(_):
         raise rs.ScenarioError("the process of a peer has died")
 
@@ -88,7 +90,7 @@ def test_an_error_in_shrinking_does_not_take_the_violation_with_it(monkeypatch):
     assert finding.advice[0].endswith("the process of a peer has died")
 
 
-def test_nor_does_one_in_a_later_schedule(monkeypatch):
+def test_error_in_a_later_schedule_does_not_lose_the_violation(monkeypatch):
     module = sys.modules[search.__module__]
 
     def attempt(plan, number, *arguments):

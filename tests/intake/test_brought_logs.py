@@ -43,8 +43,8 @@ def graded(folder: Path, files: Files, conf: str | None = None) -> list[GradedLo
     written(folder, files)
     on_disk = find_log_sets(folder if len(files) > 1 else folder.joinpath(*files), scenario)
     uploaded = uploaded_log_sets(paths, scenario)
-    for one, other in zip(on_disk, uploaded, strict=True):
-        assert (one.logs, [*one.evidence], one.notes) == (
+    for local, other in zip(on_disk, uploaded, strict=True):
+        assert (local.logs, [*local.evidence], local.notes) == (
             other.logs,
             [*other.evidence],
             other.notes,
@@ -53,7 +53,7 @@ def graded(folder: Path, files: Files, conf: str | None = None) -> list[GradedLo
 
 
 def points(grades: list[GradedLogSet]) -> list[str]:
-    return [one.problem or f"{one.section.total}/{one.section.max}" for one in grades]
+    return [grade.problem or f"{grade.section.total}/{grade.section.max}" for grade in grades]
 
 
 def records(log: str) -> list[str]:
@@ -62,7 +62,7 @@ def records(log: str) -> list[str]:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("copy", LOG_COPIES)
-def test_a_copy_has_the_records_and_points_of_the_log(copy: str, tmp_path: Path) -> None:
+def test_pasted_log_has_the_records_and_points_of_the_original(copy: str, tmp_path: Path) -> None:
     for log in (READ, golden("multifailure")):
         assert records(restore_log(LOG_COPIES[copy](log)).text) == records(log)
     data = LOG_COPIES[copy](READ).encode(random.Random(copy).choice(ENCODINGS))
@@ -71,12 +71,12 @@ def test_a_copy_has_the_records_and_points_of_the_log(copy: str, tmp_path: Path)
 
 
 @pytest.mark.slow
-def test_a_terminal_may_have_any_width() -> None:
+def test_log_wrapped_at_any_terminal_width_is_restored() -> None:
     for width in range(30, 100):
         assert restore_log(folded(width)(READ)).text == READ, width
 
 
-def test_both_results_are_named(tmp_path: Path) -> None:
+def test_notes_give_the_points_of_both_the_restored_and_the_unchanged_log(tmp_path: Path) -> None:
     [grade] = graded(tmp_path, {"read.log": COPIES["colours"](READ)})
     assert grade.notes == (
         "read: the log was read without its colour codes",
@@ -85,13 +85,13 @@ def test_both_results_are_named(tmp_path: Path) -> None:
     )
 
 
-def test_a_copy_that_cannot_be_restored_is_named(tmp_path: Path) -> None:
+def test_pasted_log_that_cannot_be_restored_gets_a_note(tmp_path: Path) -> None:
     [grade] = graded(tmp_path, {"read.log": READ.replace(" ", "+")})
     assert "if it is a copy, bring the dbg.log" in grade.notes[0]
 
 
 @pytest.mark.parametrize("sign", ",;")
-def test_a_spreadsheet_may_have_split_the_records(sign: str) -> None:
+def test_log_split_into_spreadsheet_cells_is_restored(sign: str) -> None:
     saved = io.StringIO()
     csv.writer(saved, delimiter=sign).writerows(line.split(" ") for line in READ.split("\n"))
     assert records(restore_log(saved.getvalue()).text) == records(READ)
@@ -102,12 +102,12 @@ def test_a_spreadsheet_may_have_split_the_records(sign: str) -> None:
     [quopri.encodestring(READ.encode()).decode(), READ.replace("[", r"\[").replace("]", r"\]")],
     ids=["mail", "Markdown"],
 )
-def test_escapes_are_taken_off(copy: str) -> None:
+def test_mail_and_markdown_escapes_are_removed_from_a_log(copy: str) -> None:
     assert restore_log(copy).text == READ
 
 
 @pytest.mark.slow
-def test_what_a_program_logs_wrongly_stays_wrong() -> None:
+def test_garbage_logged_by_the_program_is_not_repaired() -> None:
     chance = random.Random(1)
     garbage = ["\t", "  ", "\r", "\udca0", "\0", '"', "\n\udc9d", "\n 1.0.0.0:0 [9] \x1b[31ma\n  b"]
     for _ in range(40):
@@ -118,7 +118,7 @@ def test_what_a_program_logs_wrongly_stays_wrong() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("more", ["x", "\n"], ids=["bytes", "lines"])
-def test_a_copy_that_is_too_large_is_refused(more: str, tmp_path: Path) -> None:
+def test_pasted_log_too_large_to_restore_is_refused(more: str, tmp_path: Path) -> None:
     limit = log_runs.MAX_RESTORED if more == "x" else log_runs.MAX_RESTORED_LINES
     [problem] = points(graded(tmp_path, {"read.log": COPIES["cat -n"](READ) + more * limit}))
     assert "bring the file that the program wrote" in problem
@@ -126,12 +126,12 @@ def test_a_copy_that_is_too_large_is_refused(more: str, tmp_path: Path) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("between", ["", "\n==> next <==\n"])
-def test_joined_runs_are_graded_each_as_its_scenario(between: str, tmp_path: Path) -> None:
+def test_concatenated_logs_are_each_graded_as_their_scenario(between: str, tmp_path: Path) -> None:
     joined = between.join(map(golden, (*MP2, *MP1)))
     assert points(graded(tmp_path, {"dbg.log": joined})) == ["90/90", "90/90"]
 
 
-def test_of_two_runs_of_a_scenario_the_last_counts(tmp_path: Path) -> None:
+def test_last_of_two_concatenated_runs_of_a_scenario_counts(tmp_path: Path) -> None:
     [grade] = graded(tmp_path, {"read.log": READ.replace("success", "fail") + READ})
     assert grade.full_marks
     assert "run 2 of read.log is graded and run 1 of read.log is not" in grade.notes
@@ -163,12 +163,14 @@ def test_each_log_of_a_class_is_graded_by_its_content(conf: str | None, tmp_path
     assert ("not as singlefailure" in grades[0].notes[0]) == bool(conf)
 
 
-def test_a_single_log_is_graded_as_asked_with_a_word_if_it_disagrees(tmp_path: Path) -> None:
+def test_single_log_is_graded_as_the_requested_scenario_with_a_note_on_a_mismatch(
+    tmp_path: Path,
+) -> None:
     [grade] = graded(tmp_path, {"dbg.log": READ}, "update")
     assert grade.notes[0].startswith("graded as update, as asked; it looks like read")
 
 
-def test_leftovers_of_a_submission_are_named_and_not_graded(tmp_path: Path) -> None:
+def test_leftover_logs_of_a_submission_are_listed_but_not_graded(tmp_path: Path) -> None:
     others = ["build/dbg.log", "old_read.log", "backup.txt"]
     [grade] = graded(tmp_path, dict.fromkeys(["read.log", *others], READ) | {"create.log": ""})
     assert all(f"{name} is not" in " ".join(grade.notes) for name in others)
@@ -189,7 +191,10 @@ CLASSES: dict[str, Files] = {
 @pytest.mark.parametrize("form", CLASSES)
 def test_a_class_has_a_grade_for_each_student(form: str, tmp_path: Path) -> None:
     grades = graded(tmp_path, {"class.zip": zipped(CLASSES[form])})
-    assert {one.path: one.official_of("read").total for one in grades} == {"ann": 40, "bob": 40}
+    assert {grade.path: grade.official_of("read").total for grade in grades} == {
+        "ann": 40,
+        "bob": 40,
+    }
 
 
 @pytest.mark.parametrize(
@@ -200,7 +205,7 @@ def test_a_class_has_a_grade_for_each_student(form: str, tmp_path: Path) -> None
         ("{\\rtf1 131}", "it is rich text"),
     ],
 )
-def test_what_is_no_log_gets_no_points_but_its_name(
+def test_file_that_is_not_a_log_is_refused_with_its_file_type(
     content: str, cause: str, tmp_path: Path
 ) -> None:
     assert cause in points(graded(tmp_path, {"read.log": content}))[0]

@@ -25,13 +25,13 @@ def test_a_value_that_looks_like_a_peer_gets_a_note(line):
     assert "write VIA 1" in "".join(scenario.notes)
 
 
-def test_a_node_may_spell_its_scenario_in_small_letters():
+def test_node_may_name_its_scenario_variable_in_lower_case():
     assert "MAX_NNB: 4" in from_source("small", NODE.replace("SCENARIO", "scenario")).scenario
     assert from_source("other", NODE.replace("SCENARIO", "scenario = 'a'\n_")).scenario is None
 
 
 @pytest.mark.slow
-def test_a_server_uses_a_name_and_refuses_an_unknown_kind(tmp_path):
+def test_server_uses_the_given_run_name_and_refuses_an_unknown_message_kind(tmp_path):
     with application(Config(tmp_path)) as client:
         asked = {"scenario": "read", "name": "mine", "paused": True, "tick": 5}
         run = client.post("/api/runs", json=asked).json

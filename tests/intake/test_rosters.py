@@ -13,7 +13,11 @@ def roster(tmp_path):
 
 def roll(roster, *folders, platform=""):
     called = call_roll(roster, [Student(name, "", platform) for name in folders])
-    return [one.people[0].name for one in called.known.values()], called.missing, called.unknown
+    return (
+        [student.people[0].name for student in called.known.values()],
+        called.missing,
+        called.unknown,
+    )
 
 
 @pytest.mark.parametrize("text", [
@@ -33,7 +37,7 @@ def roll(roster, *folders, platform=""):
     "OrgDefinedId,Username,Last Name,First Name,End-of-Line Indicator\n"
     "#1,#aone,One,Ann,#\n#2,#btwo,Two,Bob,#\n",
 ])  # fmt: skip
-def test_every_form_has_the_same_two_students(roster, text):
+def test_every_roster_format_yields_the_same_two_students(roster, text):
     both = ["Ann One", "Bob Two"], [], []
     assert roll(roster(text), "aone", "Two_Bob") == both
 
@@ -56,18 +60,18 @@ def test_moodles_worksheet_is_read_in_any_language(roster, headings, participant
     assert (found.words.participant, found.words.modified) == (participant, titles[5])
 
 
-def test_a_name_that_is_also_a_heading_ends_no_title(roster):
-    assert [one.name for one in roster("Ann\nSid\nCy\n").students] == ["Ann", "Sid", "Cy"]
+def test_student_name_that_looks_like_a_heading_is_not_taken_for_a_header_row(roster):
+    assert [student.name for student in roster("Ann\nSid\nCy\n").students] == ["Ann", "Sid", "Cy"]
 
 
-def test_canvas_is_recognised_after_a_script_has_rearranged_it(roster):
+def test_canvas_roster_is_recognised_with_rearranged_columns(roster):
     found = roster("MP2 (5),Section,ID,Student\n90,,,Points Possible\nEX,A,101.0,Ann\n")
     [ann] = found.students
     assert (found.platform, found.maxima) == ("Canvas", {"MP2 (5)": "90"})
     assert (ann.id, ann.grades) == ("101", {"MP2 (5)": "EX"})
 
 
-def test_a_table_with_ids_of_letters_and_digits_is_no_worksheet(roster):
+def test_table_with_alphanumeric_ids_is_not_taken_for_a_moodle_worksheet(roster):
     assert roster("ID,Name,Year,Credits,Mail (private)\ns11,Ann,2,4,a@x.edu\n").platform == ""
 
 
@@ -77,7 +81,7 @@ CLASSROOM = (
 
 
 @pytest.mark.parametrize("pattern", ["kv-store-{}", "machine-problem-2-{}", "{}_final", "mp2-{}"])
-def test_the_name_of_the_assignment_is_no_part_of_a_login(roster, pattern):
+def test_assignment_name_is_stripped_from_folder_names_to_find_logins(roster, pattern):
     folders = map(pattern.format, ["ann", "bob-2"])
     assert roll(roster(CLASSROOM), *folders) == (["Ann One", "Bob Two"], ["Cy"], [])
 
@@ -94,7 +98,9 @@ def test_the_end_of_a_single_name_is_not_taken_for_a_login(roster):
     ("2026-10-09 2359", "2026-10-10 0800"),
 ])  # fmt: skip
 @pytest.mark.parametrize("sign", ["/", " - "], ids=["folders", "files"])
-def test_brightspace_has_a_student_for_all_attempts(tmp_path, roster, early, late, sign):
+def test_brightspace_attempts_belong_to_a_single_student_and_the_last_counts(
+    tmp_path, roster, early, late, sign
+):
     files = {
         f"101-77 - Ann One - {early}{sign}read.log": "early",
         f"101-77 - Ann One - {late}{sign}read.log": "late one",
@@ -107,7 +113,7 @@ def test_brightspace_has_a_student_for_all_attempts(tmp_path, roster, early, lat
     assert (called.missing, called.unknown, [*tree.downloads.values()]) == ([], [], ["Brightspace"])
 
 
-def test_brightspace_keeps_all_attempts_if_the_month_of_one_is_in_another_language(tmp_path):
+def test_brightspace_keeps_all_attempts_if_a_month_name_is_in_another_language(tmp_path):
     files = {
         "101-77 - Ann One - 30 Sep 2026 2359/read.log": "early",
         "101-77 - Ann One - 1 Okt 2026 0800/read.log": "late one",

@@ -20,7 +20,7 @@ def test_unicode_is_read_without_a_note(encoding: str) -> None:
         assert decode(text.encode(encoding)) == (text, ())
 
 
-def test_other_lines_are_windows_1252_unless_the_sender_knows_better() -> None:
+def test_non_utf_8_lines_are_read_as_windows_1252_unless_an_encoding_is_given() -> None:
     text, notes = decode(f"{CONF}\n".encode() + CONF.encode("cp1252"))
     assert (text, notes) == (f"{CONF}\n{CONF}", ("is not UTF-8 and was read as Windows-1252",))
     assert decode("чай".encode("cp1251"), "windows-1251") == ("чай", ())
@@ -38,12 +38,12 @@ def test_other_lines_are_windows_1252_unless_the_sender_knows_better() -> None:
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )
-def test_what_is_no_text_is_named(data: bytes, cause: str) -> None:
+def test_data_that_is_not_plain_text_is_refused_with_the_reason(data: bytes, cause: str) -> None:
     with pytest.raises(IntakeError, match=cause):
         decode(data)
 
 
-def test_any_bytes_are_a_text_that_can_be_stored_or_are_refused() -> None:
+def test_arbitrary_bytes_are_decoded_to_storable_text_or_refused() -> None:
     chance = random.Random(2)
     for _ in range(500):
         data = chance.choice([b"", b"\xff\xfe"]) + chance.randbytes(chance.randrange(12))
@@ -52,7 +52,7 @@ def test_any_bytes_are_a_text_that_can_be_stored_or_are_refused() -> None:
 
 
 @pytest.mark.parametrize("copy", COPIES)
-def test_a_copy_is_unwrapped_with_a_note_also_within_a_mail(copy: str) -> None:
+def test_pasted_text_is_unwrapped_with_a_note_even_when_quoted_in_a_mail(copy: str) -> None:
     for copied in (COPIES[copy](CONF), COPIES["mail"](COPIES[copy](CONF))):
         text, [note] = unwrap(copied)
         assert (text.strip(), text.count("\n")) == (CONF, copied.count("\n"))
@@ -60,7 +60,7 @@ def test_a_copy_is_unwrapped_with_a_note_also_within_a_mail(copy: str) -> None:
 
 
 @pytest.mark.parametrize("text", ["120 FAIL 3\n130 FAIL 4", "a\r\n> b\n```\nc", '"a"\nb'])
-def test_what_only_resembles_a_copy_stays(text: str) -> None:
+def test_text_that_only_resembles_pasted_output_is_unchanged(text: str) -> None:
     assert unwrap(text) == (text, ())
 
 
@@ -68,18 +68,18 @@ def test_what_only_resembles_a_copy_stays(text: str) -> None:
     ("files", "kind"),
     [("**/*.conf", "scenario"), ("lessons/*.toml", "lesson"), ("nodes/*.py", "node")],
 )
-def test_shipped_files_are_known_under_a_wrong_name(files: str, kind: str) -> None:
+def test_shipped_files_are_recognised_under_a_wrong_name(files: str, kind: str) -> None:
     texts = [path.read_text("utf-8") for path in TESTCASES_DIR.glob(files)]
     assert {kind_of(text.encode("utf-16"), "x.log") for text in texts} == {kind}
     assert [unwrap(text).text for text in texts] == texts
 
 
-def test_the_name_counts_only_where_the_content_does_not_tell() -> None:
+def test_file_name_decides_the_kind_only_if_the_content_is_inconclusive() -> None:
     assert kind_of(golden("read").encode(), "read.conf") == "log"
     assert kind_of(b"", "READ.CFG.txt") == "scenario"
     assert kind_of(b"hello", "notes.txt") == "unknown"
 
 
-def test_any_file_gives_a_valid_name() -> None:
+def test_clean_name_strips_folders_and_extensions() -> None:
     names = ["MINE.CONF", "C:\\my scenario.conf", "mine.conf.txt", "計.cfg", "a--b_.conf"]
     assert [*map(clean_name, names)] == ["MINE", "my scenario", "mine", "計", "a--b_"]

@@ -41,7 +41,7 @@ def contents(tree: FileTree) -> dict[str, bytes]:
     return read
 
 
-def test_a_zip_is_not_held_open_after_it_was_read(tmp_path: Path, monkeypatch) -> None:
+def test_zip_is_closed_after_reading(tmp_path: Path, monkeypatch) -> None:
     """Windows would refuse to replace it, for as long as a notebook runs."""
     streams = []
 
@@ -56,11 +56,11 @@ def test_a_zip_is_not_held_open_after_it_was_read(tmp_path: Path, monkeypatch) -
         files = {"a.log": random.Random(1).randbytes(size), "b.log": b"131"}
         (written(tmp_path, {"new": zipped(files)}) / "new").replace(path)
         assert contents(open_tree(path)) == files
-    assert {one.closed for one in streams} == {True}
+    assert {stream.closed for stream in streams} == {True}
 
 
 @pytest.mark.slow
-def test_files_come_out_of_any_nesting_as_they_went_in(opened: Opened) -> None:
+def test_files_in_nested_archives_are_read_unchanged(opened: Opened) -> None:
     chance = random.Random(1)
     for _ in range(30):
         content = chance.randbytes(chance.randrange(3000))
@@ -81,7 +81,7 @@ def test_a_damaged_archive_never_gives_other_content(packer: str, opened: Opened
             assert set(contents(opened(bytes(data))).values()) <= {b"text\n" * 50}
 
 
-def test_an_archive_that_stays_closed_does_not_stop_the_others(opened: Opened) -> None:
+def test_unreadable_inner_archive_does_not_affect_the_other_archives(opened: Opened) -> None:
     inner = {
         "ann.zip": zipped({"a.log.gz": gzip.compress(b"a")}),
         "bob.rar": b"Rar!\x1a\x07\0",
@@ -95,7 +95,7 @@ def test_an_archive_that_stays_closed_does_not_stop_the_others(opened: Opened) -
     assert "more than 100,000" in tree.problems["eve"]
 
 
-def test_limits_hold_for_all_levels_together(opened: Opened) -> None:
+def test_archive_limits_apply_to_all_nesting_levels_together(opened: Opened) -> None:
     inner = zipped({"a": bytes(6000)})
     both = zipped({"1.zip": inner, "2.zip": inner})
     assert list(opened(both, unpacked=10_000).problems) == ["2"]
@@ -103,7 +103,7 @@ def test_limits_hold_for_all_levels_together(opened: Opened) -> None:
     assert "levels of archives" in opened(both, depth=1).problems["1"]
 
 
-def test_a_link_in_a_tar_counts_only_if_it_stays_inside(opened: Opened, tmp_path: Path) -> None:
+def test_link_in_a_tar_is_followed_only_within_the_archive(opened: Opened, tmp_path: Path) -> None:
     outside = written(tmp_path, {"other": "x"}) / "other"
     tree = opened(tarred({"d/a": "a"}, links={"d/b": "a", "d/c": str(outside)}))
     assert contents(tree) == {"d/a": b"a", "d/b": b"a"}
@@ -125,14 +125,16 @@ def test_names_in_a_code_page_are_read_with_a_note(
     assert tree.notes_on(name)[0].endswith(f"read as {encoding}")
 
 
-def test_canvas_keeps_namesakes_apart_and_gives_files_their_own_names(opened: Opened) -> None:
+def test_canvas_download_separates_equal_student_names_and_restores_file_names(
+    opened: Opened,
+) -> None:
     names = ["ann_LATE_101_901_MP1Node-2.cpp", "bob_102_902_a.log", "bob_103_903_a.log"]
     tree = opened(zipped({**dict.fromkeys(names, ""), "e2e_104_904_mp.zip": zipped({"a": ""})}))
     assert set(tree.files) == {"ann/MP1Node.cpp", "bob_102/a.log", "bob_103/a.log", "e2e/mp/a"}
     assert tree.students["ann"] == Student("ann", "101", "Canvas", is_late=True)
 
 
-def test_of_blackboard_the_last_attempt_counts(opened: Opened) -> None:
+def test_last_blackboard_attempt_counts(opened: Opened) -> None:
     name = "MP_2_{}_attempt_2025-03-0{}-10-00-00_a.log".format
     tree = opened(zipped({name("a_n", 2): "new", name("a_n", 1): "old", name("bob", 1): ""}))
     assert contents(tree) == {"a_n/a.log": b"new", "bob/a.log": b""}
@@ -140,14 +142,16 @@ def test_of_blackboard_the_last_attempt_counts(opened: Opened) -> None:
 
 
 @pytest.mark.parametrize("slash", ["/", ""])
-def test_moodle_is_the_same_with_and_without_folders(slash: str, opened: Opened) -> None:
+def test_moodle_download_is_read_the_same_with_and_without_folders(
+    slash: str, opened: Opened
+) -> None:
     folder = "Ann B_17_assignsubmission_file_"
     tree = opened(zipped({f"{folder}{slash}a.log": ""}))
     assert list(tree.files) == [f"{folder}/a.log"]
     assert tree.students == {folder: Student("Ann B", "17", "Moodle")}
 
 
-def test_gradescope_names_its_students_in_a_file(opened: Opened) -> None:
+def test_gradescope_students_are_read_from_the_metadata_file(opened: Opened) -> None:
     names = "---\nsubmission_7:\n  :submitters:\n  - :name: Ann B\n    :sid: '17'\n  :score: 0\n"
     tree = opened(zipped({"x/submission_metadata.yml": names, "x/submission_7/a.log": ""}))
     assert tree.students == {"x/submission_7": Student("Ann B", "17", "Gradescope")}

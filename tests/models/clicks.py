@@ -162,8 +162,8 @@ def play(story: Story, rules: int) -> Counter[str]:
     ends: list[OperationEnded] = []
     observer = SimpleNamespace(handlers={OperationEnded: ends.append})
     RunInputs.of(story.scenario(rules)).play([observer])
-    answered = [one.outcome in ("success", "failure") for one in ends]
-    last = [one.outcome for one in ends if one.tick > story.tick]
+    answered = [end.outcome in ("success", "failure") for end in ends]
+    last = [end.outcome for end in ends if end.tick > story.tick]
     assert len(last) == len(story.running)
     silence = "exception" if story.may_wait else "silent"
     ending = silence if "timeout" in last else "answered"
@@ -181,7 +181,9 @@ def main(words: Sequence[str] | None = None) -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("stories", type=int)
     parser.add_argument("--first", type=int, default=0, help="the seed of the first story")
-    parser.add_argument("--rules", type=int, nargs="+", default=[one for one in RULES if one >= 8])
+    parser.add_argument(
+        "--rules", type=int, nargs="+", default=[rules for rules in RULES if rules >= 8]
+    )
     parser.add_argument("--show", action="store_true", help="print the story of this seed")
     given = parser.parse_args(words)
     if given.show:
@@ -189,7 +191,7 @@ def main(words: Sequence[str] | None = None) -> int:
         return 0
     for rules in given.rules:
         sums, silent = measure(range(given.first, given.first + given.stories), rules)
-        endings = (f"{sums[one]} {one}" for one in ("answered", "exception", "silent"))
+        endings = (f"{sums[ending]} {ending}" for ending in ("answered", "exception", "silent"))
         share = f"{sums['answers'] / sums['operations']:.1%} of {sums['operations']} operations"
         print(f"rules {rules}: {share} answered; stories: {', '.join(endings)}", *silent[:20])
     return int(bool(silent))

@@ -22,15 +22,15 @@ def play(peers, lines, ticks):
     scenario, ends = parse_scenario(text, "cures"), []
     monitor, needed = new_monitor(scenario)
     RunInputs.of(scenario).play([*needed, SimpleNamespace(handlers={OperationEnded: ends.append})])
-    ends.sort(key=lambda one: one.transaction)
-    return ends, [one for one in monitor.changes if one.name == "progress"][-1]
+    ends.sort(key=lambda end: end.transaction)
+    return ends, [change for change in monitor.changes if change.name == "progress"][-1]
 
 
 def ask(peers, lines, tick, running):
     """Read through each running peer at `tick`; return whether all answer, and the cures."""
     reads = [f"{tick} READ tea VIA {peer}" for peer in sorted(running)]
     ends, verdict = play(peers, [*lines, *reads], tick + 15)
-    outcomes = [one.outcome for one in ends[1:]]
+    outcomes = [end.outcome for end in ends[1:]]
     return 0 < len(outcomes) == len(running) and "timeout" not in outcomes, verdict.cures
 
 

@@ -57,7 +57,7 @@ class Disks:
     @property
     def gone(self) -> list[Write]:
         """The confirmed writes that are on no disk."""
-        return [one for one in self.writes.values() if one.gone is not None]
+        return [write for write in self.writes.values() if write.gone is not None]
 
     def step(self) -> list:
         """Play a tick, look around, and return its events."""
@@ -87,26 +87,30 @@ class Disks:
                     self._deleted[write.key] = event.tick
 
     def _note_copies(self, now: int, running) -> None:
-        copies = {(peer, *one) for peer, held in running.items() for one in held.items()}
+        copies = {(peer, *item) for peer, held in running.items() for item in held.items()}
         for peer, key, copy in copies:
             write = self.writes.get(copy.version[1])
             if write and write.value == copy.value:
                 write.is_real = True
             if copy.value is None and (peer, key, copy) not in self._tombstones:
                 self._deleted[key] = now
-        self._tombstones = {one for one in copies if one[2].value is None}
+        self._tombstones = {entry for entry in copies if entry[2].value is None}
 
     def _heirs(self, write: Write) -> set[str | None]:
         """Return the values of `write` and of the writes that may follow it."""
-        others = (one for one in self.writes.values() if one.key == write.key and one.is_real)
-        return {one.value for one in others if one.ended >= write.started}
+        others = (
+            other for other in self.writes.values() if other.key == write.key and other.is_real
+        )
+        return {other.value for other in others if other.ended >= write.started}
 
     def _look_for(self, now: int, write: Write, running) -> None:
         key, heirs = write.key, self._heirs(write)
         copies = [held[key] for held in running.values() if key in held]
         if write.gone is not None:  # what clients ask after a loss does not undo it
-            copies = [one for one in copies if self._starts.get(one.version[1], inf) <= write.left]
-        values = {one.value for one in copies}
+            copies = [
+                copy for copy in copies if self._starts.get(copy.version[1], inf) <= write.left
+            ]
+        values = {copy.value for copy in copies}
         is_deleted = not values and None in heirs and self._deleted.get(key, -1) >= write.started
         if values & heirs or (is_deleted and write.gone is None):
             write.left = write.gone = None
@@ -127,8 +131,8 @@ class Disks:
             [self._envelope(message) for message in held.T],
             [[*node.coordinator.pending.values(), node._parked] for node in nodes],
         ]
-        alike = (one for one in _copies_in(places) if one.value == write.value)
-        return any(one.value or self.writes.get(one.version[1]) is write for one in alike)
+        alike = (copy for copy in _copies_in(places) if copy.value == write.value)
+        return any(copy.value or self.writes.get(copy.version[1]) is write for copy in alike)
 
     def _envelope(self, message):
         network = self.cluster.network
@@ -153,16 +157,20 @@ def compare(scenario: Scenario, seed: int | None = None) -> tuple[set[str], str]
     while not oracle.cluster.finished:
         now, events = oracle.cluster.tick, oracle.step()
         dispatcher.dispatch(events)
-        faults += sum(isinstance(one, FaultBegan) - isinstance(one, FaultEnded) for one in events)
+        faults += sum(
+            isinstance(event, FaultBegan) - isinstance(event, FaultEnded) for event in events
+        )
         calm_since = now if faults else calm_since
-        verdict = next(one for one in reversed(monitor.changes) if one.name == "durability")
+        verdict = next(
+            change for change in reversed(monitor.changes) if change.name == "durability"
+        )
         said = {"lost-write": "violated", "missing-write": "open"}.get(verdict.kind, "holds")
         said = "in doubt" if said == "open" and not verdict.peers else said
-        gone = [one for one in oracle.gone if one.key == verdict.key]
+        gone = [write for write in oracle.gone if write.key == verdict.key]
         if said == "violated":
-            is_right = any(not oracle.is_under_way(one) for one in gone)
+            is_right = any(not oracle.is_under_way(write) for write in gone)
         elif said == "in doubt":
-            since = min((one.gone for one in oracle.gone), default=-inf)
+            since = min((write.gone for write in oracle.gone), default=-inf)
             due = max(since, calm_since) + scenario.operation_timeout + GRACE_TICKS
             is_right = bool(gone) and now <= due
         elif said == "open":
@@ -201,13 +209,13 @@ def _draw_story(dice: Random) -> str:
         lines.append((dice.randint(17, 190), f"{verb} {key}{value}"))
     lines += _draw_absences(dice, size, can_forget=rules > 7)
     for _ in range(dice.randint(0, 3)):
-        tick, one, other = dice.randint(17, 150), *dice.sample(range(1, size + 1), 2)
+        tick, peer, other = dice.randint(17, 150), *dice.sample(range(1, size + 1), 2)
         half = ",".join(map(str, range(1, size // 2 + 1)))
         rest = ",".join(map(str, range(size // 2 + 1, size + 1)))
         faults = [
-            *[f"PARTITION {half} | {rest}", f"SKEW {one} BY {dice.choice([-40, 30, 90])}"] * 3,
-            "DROP 0.3", "DELAY 1-4", f"DELAY 7 FROM {one} TO OTHERS", "DUPLICATE 0.5",
-            f"CLOG FROM {one} TO {other}", f"PAUSE {one}", f"SLOW {one} EVERY 4",
+            *[f"PARTITION {half} | {rest}", f"SKEW {peer} BY {dice.choice([-40, 30, 90])}"] * 3,
+            "DROP 0.3", "DELAY 1-4", f"DELAY 7 FROM {peer} TO OTHERS", "DUPLICATE 0.5",
+            f"CLOG FROM {peer} TO {other}", f"PAUSE {peer}", f"SLOW {peer} EVERY 4",
             "DELAY MESSAGES write BY 12", "DUPLICATE MESSAGES write AFTER 20",
         ]  # fmt: skip
         lines.append((tick, f"{dice.choice(faults)} UNTIL {tick + dice.randint(3, 80)}"))
@@ -230,7 +238,7 @@ def _draw_absences(dice: Random, size: int, can_forget: bool) -> list[tuple[int,
             else:
                 lines.append((back, f"RESTART {peer}{' KEEP' * (dice.random() < 0.5)}"))
         tick += spread + pause
-    return [one for one in lines if one[0] < 230]
+    return [line for line in lines if line[0] < 230]
 
 
 def main(first: int, count: int) -> int:

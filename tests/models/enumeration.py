@@ -102,8 +102,8 @@ class Story:
     def subsets(self, peers: Iterable[int]) -> Iterator[frozenset[int]]:
         """Yield the subsets of `peers` that differ in their past, but for the empty one."""
         groups = self.groups(peers)
-        for counts in islice(product(*(range(len(one) + 1) for one in groups)), 1, None):
-            yield frozenset(p for one, n in zip(groups, counts, strict=True) for p in one[:n])
+        for counts in islice(product(*(range(len(group) + 1) for group in groups)), 1, None):
+            yield frozenset(p for group, n in zip(groups, counts, strict=True) for p in group[:n])
 
     def moves(self) -> Iterator["Story"]:
         """Yield the story after each possible move."""
@@ -199,19 +199,21 @@ class Story:
                 lines.append((tick - 13, f"READ {key} VIA {peer}"))
         lines += [*self._fresh_keys(names), *self._ending(names)]
         head = f"MAX_NNB: {self.size}\nTICKS: {self.tick + CALM + 12}\nRULES: {rules}\n"
-        timeline = (f"AT {tick} {line}\n" for tick, line in sorted(lines, key=lambda one: one[0]))
+        timeline = (f"AT {tick} {line}\n" for tick, line in sorted(lines, key=lambda line: line[0]))
         return parse_scenario(head + "".join(timeline), "story")
 
     def _absences(self, names: dict[int, int]) -> Iterator[tuple[int, str]]:
         joins = [tick for tick, verb, _ in self.lines if verb.startswith("JOIN")]
         begins = sorted({tick for tick, _ in self.sides} | {*joins})
         for tick, until in zip(begins, [*begins[1:], self.tick], strict=False):
-            near = max((one for since, one in self.sides if since <= tick), default=frozenset())
+            near = max((side for since, side in self.sides if since <= tick), default=frozenset())
             far = [
                 p for p in self.past.keys() - near if p <= self.size or self.past[p][0][0] <= tick
             ]
             if near and far:
-                sides = [",".join(str(names[peer]) for peer in sorted(one)) for one in (near, far)]
+                sides = [
+                    ",".join(str(names[peer]) for peer in sorted(side)) for side in (near, far)
+                ]
                 line = ABSENCES[self.absence].format(first=sides[0], near=sides[0], far=sides[1])
                 yield tick, f"{line} UNTIL {until}"
 
@@ -309,9 +311,9 @@ def main(words: Sequence[str] | None = None) -> int:
     parser.add_argument("--show", type=int, help="print the scenario of this number")
     given = parser.parse_args(words)
     told = enumerate(
-        one
+        story
         for size in given.peers
-        for one in (
+        for story in (
             drawn(size, given.moves, given.pauses, given.draw)
             if given.draw
             else with_all_names(stories(size, given.moves, given.pauses))

@@ -54,12 +54,12 @@ def is_linearizable(operations: Sequence[Operation]) -> bool:
 
     A write without an answer takes effect at any time after its start, or never.
     """
-    read = {one.value for one in operations if one.kind == "read" and one.answered < inf}
+    read = {op.value for op in operations if op.kind == "read" and op.answered < inf}
     # An unanswered update that no client read explains nothing: the key exists before and after.
     calls = [
-        one
-        for one in operations
-        if one.answered < inf or (one.writes and (one.kind != "update" or one.value in read))
+        op
+        for op in operations
+        if op.answered < inf or (op.writes and (op.kind != "update" or op.value in read))
     ]
     stack: list[tuple[frozenset[int], str | None]] = [(frozenset(range(len(calls))), None)]
     seen = set(stack)
@@ -104,9 +104,9 @@ class Key:
     def before(self, tick: float) -> list[Operation]:
         """Return the operations as clients knew them before `tick`."""
         return [
-            one if one.answered < tick else Operation(one.kind, one.value, one.started)
-            for one in self.operations.values()
-            if one.started < tick
+            op if op.answered < tick else Operation(op.kind, op.value, op.started)
+            for op in self.operations.values()
+            if op.started < tick
         ]
 
 
@@ -178,14 +178,14 @@ class Judge:
                 if self._splits_group(new):
                     self.void = min(self.void, now)
                 admitted |= new
-                for one, other in zip(event.observers, event.members, strict=True):
-                    self._lists[one].add(other)
+                for observer, other in zip(event.observers, event.members, strict=True):
+                    self._lists[observer].add(other)
                 return bool(self.keys)
             case events.MembersRemoved():
-                for one, other in zip(event.observers, event.members, strict=True):
-                    self._lists[one].discard(other)
+                for observer, other in zip(event.observers, event.members, strict=True):
+                    self._lists[observer].discard(other)
                     is_alive = running.get(other, inf) + self.scenario.t_cleanup < now
-                    if is_alive and {one, other} <= admitted:
+                    if is_alive and {observer, other} <= admitted:
                         self.void = min(self.void, now)
             case events.PeerFailed() | events.PeerLeaving() | events.PeerLeft():
                 self._on_stop(event)
@@ -226,8 +226,10 @@ class Judge:
         if not running:  # nobody has had the time to give up the peers that crashed last
             recent = now - self.scenario.t_fail
             for key in self.keys.values():
-                key.awaited |= {one for one in key.disks if self._crashed.get(one, -inf) >= recent}
-                answers = (one.answered for one in key.operations.values() if one.answered < inf)
+                key.awaited |= {
+                    peer for peer in key.disks if self._crashed.get(peer, -inf) >= recent
+                }
+                answers = (op.answered for op in key.operations.values() if op.answered < inf)
                 if key.given_up >= max(recent, max(answers, default=-1) + 1):
                     key.given_up = inf
                     key.look(now)
@@ -320,15 +322,15 @@ class Judge:
         for key in self.keys.values():
             operations, void = key.operations.values(), inf if self._is_alone else self.void
             read = {o.value for o in operations if (o.kind, o.outcome) == ("read", "success")}
-            if read - {one.value for one in operations if one.writes}:
+            if read - {op.value for op in operations if op.writes}:
                 found.add("dirty read")
             if overlap and not is_linearizable(key.before(min(void, key.given_up))):
                 found.add("consistency")
             if key.lost < min(self.void, key.vanished):
                 found.add("durability")
         for key, first, last in self._starved:
-            writers = (one for one in key.operations.values() if one.kind != "read")
-            if not any(first <= one.answered <= last for one in writers):
+            writers = (op for op in key.operations.values() if op.kind != "read")
+            if not any(first <= op.answered <= last for op in writers):
                 found.add("progress")
         return found
 
@@ -336,7 +338,7 @@ class Judge:
         """Count the operations, the answers, and those of them that the promise covers."""
         counts = Counter(waits=self.named_waits)
         for key in self.keys.values():
-            ticks = [one.answered for one in key.operations.values() if one.answered < inf]
+            ticks = [op.answered for op in key.operations.values() if op.answered < inf]
             covered = sum(tick < min(self.void, key.given_up) for tick in ticks)
             counts.update(operations=len(key.operations), answers=len(ticks), covered=covered)
         return counts

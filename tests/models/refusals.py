@@ -108,8 +108,8 @@ class Outcome:
     @property
     def confirmed(self) -> list[Operation]:
         """The writes that succeeded, in the order of their starts."""
-        writes = (one for one, result in self.results.items() if result == "success")
-        return sorted((one for one in writes if one.kind != "READ"), key=lambda one: one.tick)
+        writes = (op for op, result in self.results.items() if result == "success")
+        return sorted((op for op in writes if op.kind != "READ"), key=lambda op: op.tick)
 
 
 def check(case: Case, rules: int) -> Counter[str]:

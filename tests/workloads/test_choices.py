@@ -58,7 +58,7 @@ def test_node_and_model_get_the_word_of_the_literal_or_the_default(
 
 
 @pytest.mark.parametrize(("rules", "status"), [(9, 200), (10, 422)])
-def test_a_server_refuses_another_word_unless_the_run_has_old_rules(tmp_path, rules, status):
+def test_server_refuses_an_invalid_choice_unless_the_run_has_old_rules(tmp_path, rules, status):
     body = {"text": f"NODE: cassandra\nMAX_NNB: 5\nRULES: {rules}\n", "tick": 20, "paused": True}
     with application(Config(tmp_path)) as client:
         run = client.post("/api/runs", json=body).json["id"]
@@ -67,21 +67,21 @@ def test_a_server_refuses_another_word_unless_the_run_has_old_rules(tmp_path, ru
     assert ("READ needs ONE, QUORUM or ALL as its level" in response.text) == (status == 422)
 
 
-def test_a_missing_word_is_refused() -> None:
+def test_missing_choice_argument_is_refused() -> None:
     with pytest.raises(rs.ScenarioError, match="PAINT needs RED or GREEN as its color, found noth"):
         answer("paint")
 
 
-def test_a_run_of_release_0_10_keeps_any_word() -> None:
+def test_run_of_release_0_10_accepts_any_word_as_a_choice() -> None:
     assert answer("paint red 7", RULES=9) == '["red", 7]'
 
 
 @pytest.mark.parametrize("hint", ['Literal["dark red"]', "Literal[True]", 'Literal["1"]', '"Lost"'])
-def test_what_a_line_cannot_spell_takes_any_word(hint: str) -> None:
+def test_type_hint_that_a_scenario_line_cannot_express_accepts_any_word(hint: str) -> None:
     assert answer("paint blue", LAMP.replace("color: Color", f"color: {hint}")) == '["blue", 1]'
 
 
-def test_the_search_draws_every_choice_and_reads_without_one() -> None:
+def test_search_draws_every_choice_and_omits_the_choice_in_final_reads() -> None:
     workload = from_source("lamp", LAMP).workload
     draws = Draws(workload, 1)
     assert {draws.draw(0, None).text for _ in range(60)} == {
@@ -92,7 +92,7 @@ def test_the_search_draws_every_choice_and_reads_without_one() -> None:
 
 
 @pytest.mark.parametrize(("drawn", "line"), [("BLUE", "PAINT BLUE"), ("red", "PAINT RED")])
-def test_a_draw_is_read_like_a_line(drawn: str, line: str) -> None:
+def test_drawn_choice_is_normalised_like_a_scenario_line(drawn: str, line: str) -> None:
     draw = f"    def draw(self, random, number): return 'paint', {drawn!r}\n    def judge"
     workload = from_source("lamp", LAMP.replace("    def judge", draw)).workload
     assert Draws(workload, 1).draw(0, None).text == line

@@ -71,11 +71,11 @@ class Reentrant(rs.Workload):
         self.holds.clear()
 
 
-def apply(workload, model, one):
+def apply(workload, model, op):
     """Return the model afterwards, and the outcome and the answer that it gives."""
-    after, kind = deepcopy(model), workload.operations[one.kind]
+    after, kind = deepcopy(model), workload.operations[op.kind]
     try:
-        answer = getattr(after, one.kind)(*one.arguments)
+        answer = getattr(after, op.kind)(*op.arguments)
     except RefusedError:
         return model, ("failure", "null")
     return after, ("failure" if kind.reads and answer is None else "success", answer_text(answer))
@@ -88,43 +88,41 @@ def history(workload, random, size, wrong=0.0, lost=0.2, values=2, ticks=None):
         kind = random.choice([*workload.operations.values()])
         drawn = (random.randint(1, values) if values else number for _ in kind.arguments)
         arguments = tuple(
-            one.value(str(word)) for one, word in zip(kind.arguments, drawn, strict=True)
+            argument.value(str(word)) for argument, word in zip(kind.arguments, drawn, strict=True)
         )
         start, request = (
             random.randrange(ticks or size),
             " ".join(map(str, (kind.kind, *arguments))),
         )
-        one = Operation(
-            number, kind.kind, arguments, request, 1, start, start + random.randrange(5)
-        )
-        one.outcome = "timeout" if random.random() < lost else None
-        planned.append((random.uniform(start, one.ended + 1 + 5 * bool(one.outcome)), one))
+        op = Operation(number, kind.kind, arguments, request, 1, start, start + random.randrange(5))
+        op.outcome = "timeout" if random.random() < lost else None
+        planned.append((random.uniform(start, op.ended + 1 + 5 * bool(op.outcome)), op))
     model = workload.new_model()
-    for _, one in sorted(planned, key=lambda pair: pair[0]):
-        if not one.outcome or random.randrange(2):
-            model, result = apply(workload, model, one)
-            results.append((one.kind, result))
+    for _, op in sorted(planned, key=lambda pair: pair[0]):
+        if not op.outcome or random.randrange(2):
+            model, result = apply(workload, model, op)
+            results.append((op.kind, result))
             if random.random() < wrong:
-                result = random.choice([r for kind, r in results if kind == one.kind])
-            if not one.outcome:
-                one.outcome, one.text = result
-    return [one for _, one in planned]
+                result = random.choice([r for kind, r in results if kind == op.kind])
+            if not op.outcome:
+                op.outcome, op.text = result
+    return [op for _, op in planned]
 
 
 def check(workload, operations):
     """Return the checker, and its first wrong operation with the mistake, or None for both."""
     checker, running = Linearizable(workload), {}
-    moments = [(one.started, 0, one.number, one) for one in operations]
-    moments += [(one.ended, 1, one.number, one) for one in operations if one.ended is not None]
-    for _, is_end, number, one in sorted(moments):
+    moments = [(op.started, 0, op.number, op) for op in operations]
+    moments += [(op.ended, 1, op.number, op) for op in operations if op.ended is not None]
+    for _, is_end, number, op in sorted(moments):
         if not is_end:
-            running[number] = replace(one, ended=None, outcome=None, text="null")
+            running[number] = replace(op, ended=None, outcome=None, text="null")
             checker.begin(running[number])
             continue
         seen = running[number]
-        seen.ended, seen.outcome, seen.text = one.ended, one.outcome, one.text
+        seen.ended, seen.outcome, seen.text = op.ended, op.outcome, op.text
         if mistake := checker.end(seen, Conditions(None, lambda *_: True, 50)):
-            return checker, one, mistake
+            return checker, op, mistake
     return checker, None, None
 
 
@@ -135,37 +133,37 @@ def first_mistake(workload, operations):
 def known_before(operations, last):
     """Return the other operations as they were known just before the answer to `last`."""
     return [
-        one
-        if (one.ended, one.number) < (last.ended, last.number)
-        else replace(one, ended=None, outcome=None)
-        for one in operations
-        if one.started <= last.ended and one is not last
+        op
+        if (op.ended, op.number) < (last.ended, last.number)
+        else replace(op, ended=None, outcome=None)
+        for op in operations
+        if op.started <= last.ended and op is not last
     ]
 
 
 def has_order(workload, model, left):
     """Try every order."""
-    if not any(one.is_answered for one in left):
+    if not any(op.is_answered for op in left):
         return True
-    for one in left:
-        if all(not other.is_answered or other.ended >= one.started for other in left):
-            after, result = apply(workload, model, one)
-            fits = not one.is_answered or result == (one.outcome, one.text)
-            if fits and has_order(workload, after, [other for other in left if other is not one]):
+    for op in left:
+        if all(not other.is_answered or other.ended >= op.started for other in left):
+            after, result = apply(workload, model, op)
+            fits = not op.is_answered or result == (op.outcome, op.text)
+            if fits and has_order(workload, after, [other for other in left if other is not op]):
                 return True
     return False
 
 
 def assert_explains(workload, operations, order):
-    by_number = {one.number: one for one in operations}
+    by_number = {op.number: op for op in operations}
     assert len({*order}) == len(order)
-    assert {one.number for one in operations if one.is_answered} <= {*order}
+    assert {op.number for op in operations if op.is_answered} <= {*order}
     model, latest_start = workload.new_model(), 0
-    for one in map(by_number.get, order):
-        model, result = apply(workload, model, one)
-        assert not one.is_answered or result == (one.outcome, one.text)
-        assert not one.is_answered or one.ended >= latest_start
-        latest_start = max(latest_start, one.started)
+    for op in map(by_number.get, order):
+        model, result = apply(workload, model, op)
+        assert not op.is_answered or result == (op.outcome, op.text)
+        assert not op.is_answered or op.ended >= latest_start
+        latest_start = max(latest_start, op.started)
 
 
 #: Each shipped workload whose methods are a model, and the kinds of models that users write.
@@ -237,7 +235,7 @@ def operations_of(*rows):
         (4, "after that and 3 more changes, up to “write 4”, the model demands the answer 4."),
     ],
 )
-def test_a_stale_read_is_told_the_newest_value(last, ending):
+def test_explanation_of_a_stale_read_names_the_newest_value(last, ending):
     writes = [(10 * value, 10 * value + 2, f"write {value}") for value in range(last + 1)]
     mistake = first_mistake(
         DeclaredWorkload(LinKv, ()), operations_of(*writes, (60, 62, "read", 0))
@@ -260,7 +258,7 @@ def test_a_stale_read_after_many_overlapping_operations_is_wrong(cls, first_writ
 
 
 @pytest.mark.parametrize("count", [8, 30])
-def test_a_read_shows_the_order_of_many_concurrent_appends(count):
+def test_checker_derives_the_order_of_many_concurrent_appends_from_a_read(count):
     entries = Random(count).sample(range(count), count)
     appends = [(10, 12, f"append {entry}") for entry in range(count)]
     operations = operations_of(*appends, (20, 22, "read", entries))
@@ -278,10 +276,10 @@ def test_interchanging_unread_values_changes_no_verdict_of_the_store():
         operations = history(workload, Random(seed), 25, wrong=0.2, values=9, ticks=60)
         calls = [
             Call(
-                one.number, 1, one.kind, one.arguments[0] if one.arguments else one.answer,
-                one.started, one.ended, one.outcome,
+                op.number, 1, op.kind, op.arguments[0] if op.arguments else op.answer,
+                op.started, op.ended, op.outcome,
             )
-            for one in sorted(operations, key=lambda one: one.started)
+            for op in sorted(operations, key=lambda op: op.started)
         ]  # fmt: skip
         verdicts.append(check_history("k", calls).since is None)
         assert (first_mistake(workload, operations) is None) == verdicts[-1], seed
@@ -290,14 +288,14 @@ def test_interchanging_unread_values_changes_no_verdict_of_the_store():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("cls", [LinKv, Queue])
-def test_usual_histories_with_lost_operations_are_not_too_hard(cls):
+def test_typical_histories_with_lost_operations_stay_within_the_step_limit(cls):
     workload = DeclaredWorkload(cls, ())
     for seed in range(10):
         operations = history(workload, Random(seed), 50, values=0, ticks=150)
         assert first_mistake(workload, operations) is None
 
 
-def test_the_work_grows_with_the_length_of_a_history():
+def test_checker_work_is_linear_in_the_length_of_a_history():
     workload = DeclaredWorkload(LinKv, ())
     operations = history(workload, Random(1), 2000, lost=0, values=0, ticks=4000)
     checker, wrong, _ = check(workload, operations)
@@ -305,7 +303,7 @@ def test_the_work_grows_with_the_length_of_a_history():
     assert checker._states.runs < 3 * len(operations)
 
 
-def test_what_is_too_hard_names_the_overlapping_operations_and_what_to_do(monkeypatch):
+def test_too_hard_message_names_the_overlapping_operations_and_gives_advice(monkeypatch):
     monkeypatch.setattr(linearizable, "MAX_STEPS", 2000)
     operations = operations_of(
         *((n, 40, f"enqueue {n}") for n in range(1, 30)), (50, 52, "dequeue", 99)
@@ -331,7 +329,7 @@ def test_a_wrong_answer_of_a_queue_is_found_after_seven_overlapping_writes(ended
     assert check(DeclaredWorkload(Queue, ()), operations)[1] is operations[-1]
 
 
-def test_writes_of_values_that_no_one_reads_do_not_make_a_history_hard(monkeypatch):
+def test_writes_of_unread_values_do_not_exhaust_the_step_limit(monkeypatch):
     """Without grouping them, a million sets of these writes would have to be ruled out."""
     monkeypatch.setattr(linearizable, "MAX_STEPS", 20_000)
     monkeypatch.setattr(OrderSearch, "is_impossible", lambda *_: False)
@@ -342,7 +340,7 @@ def test_writes_of_values_that_no_one_reads_do_not_make_a_history_hard(monkeypat
     assert first_mistake(workload, operations_of(*writes, *reads)) is not None
 
 
-def test_a_wrong_answer_counts_as_no_answer_afterwards():
+def test_wrong_answer_is_treated_as_unanswered_in_later_checks():
     rows = (0, 2, "enqueue 1"), (4, 6, "enqueue 2"), (8, 10, "dequeue", 7), (12, 14, "dequeue", 2)
     *before, last = operations_of(*rows)
     checker, wrong, _ = check(DeclaredWorkload(Queue, ()), before)
@@ -350,7 +348,7 @@ def test_a_wrong_answer_counts_as_no_answer_afterwards():
     assert (wrong.number, checker.check(last), checker.order()) == (3, None, [1, 2, 3, 4])
 
 
-def test_few_states_of_a_long_queue_are_kept_and_the_others_come_back():
+def test_few_model_states_are_cached_and_the_rest_are_recomputed():
     workload = DeclaredWorkload(Queue, ())
     states, passed = ModelStates(workload, workload.new_model()), [0]
     for n in range(1, 1001):

@@ -10,10 +10,12 @@ from ringscope.workloads.sums import is_sum_of_some
 
 
 @pytest.mark.parametrize("scale", [1, 10**9])
-def test_it_agrees_with_trying_every_choice(scale):
+def test_subset_sum_agrees_with_trying_every_subset(scale):
     for seed in range(30):
         amounts = Random(seed).choices([0, 3, 3, 3, 7, 20], k=7)
-        sums = {sum(choice) for choice in product(*((0, one) for one in amounts))}
-        counted = Counter(one * scale for one in amounts)
-        found = {one for one in range(-1, sum(amounts) + 2) if is_sum_of_some(one * scale, counted)}
+        sums = {sum(choice) for choice in product(*((0, amount) for amount in amounts))}
+        counted = Counter(amount * scale for amount in amounts)
+        found = {
+            total for total in range(-1, sum(amounts) + 2) if is_sum_of_some(total * scale, counted)
+        }
         assert found == sums

@@ -121,8 +121,10 @@ def scenario(source, *lines):
 
 
 def verdict(source, *lines):
-    [one] = [one for one in rs.judge_run(scenario(source, *lines)) if one.name == "consistency"]
-    return one
+    [consistency] = [
+        result for result in rs.judge_run(scenario(source, *lines)) if result.name == "consistency"
+    ]
+    return consistency
 
 
 def story(played):
@@ -199,25 +201,25 @@ REFUSED = [
 
 
 @pytest.mark.parametrize("case", RIGHT)
-def test_right_answers_hold(case):
+def test_consistency_holds_for_correct_answers(case):
     assert verdict(*case).standing == "holds"
-    assert all(one.kept for one in rs.judge_run(scenario(*case)) if one.name == "code")
+    assert all(result.kept for result in rs.judge_run(scenario(*case)) if result.name == "code")
 
 
 @pytest.mark.parametrize("case", NOT_DUE)
-def test_reads_that_may_be_behind_are_neither_wrong_nor_evidence(case):
+def test_reads_that_may_still_be_stale_leave_consistency_unchecked(case):
     assert verdict(*case).is_unchecked
 
 
 @pytest.mark.parametrize("case", WRONG, ids=lambda case: case[0][:40])
-def test_a_wrong_answer_is_told_in_a_sentence(case):
+def test_wrong_answer_violates_consistency_with_an_explanation(case):
     found = verdict(*case[1:])
     assert found.standing == "violated"
     assert case[0] in found.text
 
 
 @pytest.mark.parametrize("case", REFUSED, ids=lambda case: case[0][:40])
-def test_a_mistake_is_refused_with_its_cure(case):
+def test_mistake_in_a_workload_or_its_lines_is_refused_with_a_suggested_fix(case):
     with pytest.raises(rs.ScenarioError) as raised:
         scenario(*case[1:])
     assert case[0] in str(raised.value)
@@ -231,7 +233,7 @@ def test_a_mistake_is_refused_with_its_cure(case):
         ("1 / 0", r"mine.py:15: the workload Mutex failed in draw: ZeroDivisionError"),
     ],
 )
-def test_a_wrong_draw_is_named(drawn, message):
+def test_invalid_result_or_exception_of_draw_is_reported(drawn, message):
     source = LOCK.replace("return random.choice", f"return {drawn} #")
     with pytest.raises(rs.ScenarioError, match=message):
         Draws(code(source).workload, 1).draw(10, None)
@@ -241,7 +243,7 @@ def test_a_wrong_draw_is_named(drawn, message):
     "typed",
     ["CAS “ké” 'a b' 2 VIA 2", "CAS ké, „a b“, 2, via peer 2;", "CAS: ke\u0301\u200b `a b` 2 VIA=2 // so", "CAS,ké,a b,2,VIA,2"],
 )  # fmt: skip
-def test_its_lines_are_read_as_people_type_them(typed):
+def test_workload_lines_tolerate_common_typing_variations(typed):
     plain = scenario(LOCAL_REGISTER, '10 CAS ké "a b" 2 VIA 2')
     assert scenario(LOCAL_REGISTER, f"10 {typed}").timeline == plain.timeline
     assert parse_injected(typed, 10, plain, []) == plain.timeline[0]
@@ -252,13 +254,13 @@ def test_its_lines_are_read_as_people_type_them(typed):
     st.lists(st.text("aVvIi1 \"'“”#/=,;:.\\\u0301", min_size=1, max_size=5), min_size=3, max_size=3)
 )
 @example(["k", "via=2", "//"])
-def test_a_line_that_ringscope_writes_is_read_as_it_was_meant(words):  # fmt: skip
+def test_generated_request_line_parses_back_to_the_same_request(words):  # fmt: skip
     asked = code(LOCAL_REGISTER).workload.request(10, "cas", words[0], words[1:], 2)
     read = scenario(LOCAL_REGISTER, f"10 {asked.text}")
     assert (read.timeline, read.notes) == ((asked,), ())
 
 
-def test_only_the_store_takes_a_second_word_for_half_of_a_key():
+def test_only_the_store_warns_that_an_extra_word_may_be_part_of_the_key():
     keyed = TAGS.replace("above", "delete").replace("least)", "least, unused)")
     assert scenario(keyed, "10 DELETE 1 2").notes == ()
     [note] = rs.load("MAX_NNB: 3\nAT 10 DELETE green tea").notes
@@ -272,7 +274,7 @@ def test_a_read_of_the_newest_value_is_not_stale(value):
     assert measure.result() == {"reads": 2, "stale": 1}
 
 
-def test_lines_survive_text_workers_and_recordings(tmp_path):
+def test_workload_lines_survive_formatting_pickling_and_recording(tmp_path):
     played = scenario(LOCAL_REGISTER, '10 cas "my key" "via" -3 via 2', "11 READ x")
     assert [*map(str, played.timeline)] == ['AT 10 CAS "my key" "via" -3 VIA 2', "AT 11 READ x"]
     assert played.notes == scenario(SET, "10 READ VIA 1").notes == ()
@@ -282,11 +284,13 @@ def test_lines_survive_text_workers_and_recordings(tmp_path):
     assert RunInputs(inputs.name, inputs.text, inputs.seed, inputs.lines).run_id == inputs.run_id
     with (tmp_path / "events").open("wb") as file:
         inputs.play([EventRecorder(file)])
-    applied = [one for one in read_recording(tmp_path / "events") if type(one) is ActionApplied]
-    assert [str(one.action) for one in applied] == ['AT 20 WRITE x "a b"']
+    applied = [
+        event for event in read_recording(tmp_path / "events") if type(event) is ActionApplied
+    ]
+    assert [str(event.action) for event in applied] == ['AT 20 WRITE x "a b"']
 
 
-def test_history_why_and_story_speak_of_its_operations():
+def test_history_why_and_story_use_the_operation_names_of_the_workload():
     played = scenario(BROADCAST, CUT, "10 BROADCAST 7 VIA 1", "100 READ VIA 2")
     why = WhyOperation(2).answer(RunInputs.of(played).rerun())
     assert why.question == "Why did operation 2 (read through peer 2) get a wrong answer?"
@@ -300,7 +304,7 @@ def test_history_why_and_story_speak_of_its_operations():
     assert (after.standing, after.misplaced, after.wrong) == ("violated", [1, 2], [2])
     run = rs.run(played)
     assert [*run.operations.value] == ["7", "[]"]
-    assert "A client sends “broadcast 7” to peer 1." in [one.text for one in run.history.marks]
+    assert "A client sends “broadcast 7” to peer 1." in [mark.text for mark in run.history.marks]
 
 
 def test_the_story_of_the_counter_is_about_counting():
@@ -318,14 +322,14 @@ def test_without_a_scenario_a_node_gets_operations_of_its_workload(source):
 
 @pytest.mark.slow
 def test_a_shipped_scenario_gets_the_operations_of_the_workload():
-    kinds = [one.kind for one in rs.load("partition").timeline if hasattr(one, "via")]
+    kinds = [line.kind for line in rs.load("partition").timeline if hasattr(line, "via")]
     run = rs.run("partition", node="counter")
-    assert [one.kind for one in run.history.operations] == [
+    assert [operation.kind for operation in run.history.operations] == [
         "read" if kind == "read" else "add" for kind in kinds
     ]
 
 
-def test_a_class_of_a_notebook_is_another_node_with_another_model():
+def test_notebook_nodes_that_differ_only_in_their_model_are_checked_separately():
     def node(step):
         class Tickets(rs.Workload):
             last = 0
@@ -358,7 +362,7 @@ def test_a_node_that_declares_no_other_workload_is_a_store(member):
 
 
 @pytest.mark.slow
-def test_a_finding_shrinks_to_the_operations_that_it_needs():
+def test_finding_shrinks_to_the_required_operations():
     [finding] = rs.hunt(scenario(LOCK), schedules=20)
     small = rs.load(finding.conf)
     assert (small.peers, small.timeline[0].kind) == (2, "acquire")
@@ -383,7 +387,7 @@ ABD_AS_A_STORE = (
 
 @pytest.mark.slow
 @pytest.mark.parametrize("source", [ABD, ABD_AS_A_STORE], ids=["lin-kv", "puts"])
-def test_a_textbook_register_raises_no_alarm(source):
+def test_hunt_finds_nothing_in_the_abd_register(source):
     assert [*rs.hunt(scenario_of(from_source("abd", source)), schedules=48)] == []
 
 
@@ -394,7 +398,7 @@ def test_a_textbook_register_raises_no_alarm(source):
         ("Tickets", "def take(self, client): self.reply(client, 1)", ["9 TAKE VIA 1", "9 TAKE VIA 2", "10 TAKE VIA 1"], "tick 10. It had given out 1 before."),
     ],
 )  # fmt: skip
-def test_the_workloads_of_the_reference_judge(name, node, lines, reason):
+def test_example_workloads_in_the_reference_manual_detect_wrong_answers(name, node, lines, reason):
     page = (Path(__file__).parents[2] / "docs/reference/workloads.md").read_text("utf-8")
     model = page[page.index(f"class {name}(") :].partition("```")[0]
     source = f"{model}\nclass Mine(rs.Node):\n    workload = {name}\n    {node}\n"
@@ -416,7 +420,7 @@ class OnlyKilled(Killer):
     assumes = rs.Assumptions(power_cuts=False)
 
 
-def test_an_operation_named_kill_takes_the_place_of_that_fault(tmp_path):
+def test_operation_named_kill_shadows_the_kill_fault(tmp_path):
     text = "MAX_NNB: 3\nTICKS: 20\nAT 5 KILL node1 VIA 1\nAT 9 KILL 3\n"
     cluster = Cluster(rs.run(text, node=Killer).scenario)
     with (tmp_path / "events.jsonl").open("wb") as file:
@@ -424,7 +428,7 @@ def test_an_operation_named_kill_takes_the_place_of_that_fault(tmp_path):
         for event in (event for _ in range(20) for event in cluster.step()):
             recorder.on_event(event)
     events = [*read_recording(tmp_path / "events.jsonl")]
-    asked = [one.request for one in events if isinstance(one, OperationStarted)]
+    asked = [event.request for event in events if isinstance(event, OperationStarted)]
     assert asked == ["kill node1", "kill 3"]
     assert cluster.live_members() == [1, 2, 3]
     with pytest.raises(ValueError, match="KILL is a fault; rename the operation"):

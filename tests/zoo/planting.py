@@ -44,11 +44,11 @@ class Change(NamedTuple):
 @contextmanager
 def planted(*changes: Change) -> Iterator[None]:
     """Make these changes, and take them back in the end."""
-    kernels = {bare(one.function): one.code() for one in changes if is_kernel(one.function)}
+    kernels = {bare(edit.function): edit.code() for edit in changes if is_kernel(edit.function)}
     with pytest.MonkeyPatch.context() as patch:
-        for one in changes:
-            if not is_kernel(one.function):
-                patch.setattr(bare(one.function), "__code__", one.code())
+        for edit in changes:
+            if not is_kernel(edit.function):
+                patch.setattr(bare(edit.function), "__code__", edit.code())
         if kernels:
             plain = partial(uncompiled, codes=kernels)
             patch.setattr(

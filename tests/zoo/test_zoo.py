@@ -14,7 +14,7 @@ from zoo.planting import planted
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", BUGS)
-def test_a_bug_is_seen(name: str) -> None:
+def test_zoo_bug_violates_its_property_and_the_correct_code_does_not(name: str) -> None:
     bug, scenario = BUGS[name], load_scenario(CAUGHT / f"{name}.conf")
     with planted(*bug.changes):
         broken = first_violation(scenario, scenario.seed, bug.promise)
@@ -23,7 +23,7 @@ def test_a_bug_is_seen(name: str) -> None:
     assert first_violation(scenario.with_(store=None), scenario.seed, bug.promise) is None
 
 
-def test_every_scenario_has_its_bug() -> None:
+def test_zoo_scenarios_and_bugs_have_the_same_names() -> None:
     assert {path.stem for path in CAUGHT.iterdir()} == set(BUGS)
 
 

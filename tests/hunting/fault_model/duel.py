@@ -51,4 +51,4 @@ class Duel(rs.Node):
     @staticmethod
     def eventually_always(nodes):
         """All peers follow one running leader."""
-        return any(all(n.leader == one.id for n in nodes) for one in nodes)
+        return any(all(n.leader == leader.id for n in nodes) for leader in nodes)

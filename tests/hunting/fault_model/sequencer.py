@@ -27,4 +27,4 @@ class Sequencer(rs.Node):
     @staticmethod
     def eventually(nodes):
         """Every running peer has delivered the message of every running peer."""
-        return all(one.id in node.log for one in nodes for node in nodes)
+        return all(sender.id in node.log for sender in nodes for node in nodes)

@@ -28,7 +28,7 @@ class ThreeCopies(rs.Node):
         if call and sender not in call["copies"]:
             call["copies"][sender] = copy
             if len(call["copies"]) == len(self.peers):
-                tag, value = max(call["copies"].values(), key=lambda one: one[0])
+                tag, value = max(call["copies"].values(), key=lambda tagged: tagged[0])
                 if call["value"] is not None:
                     tag, value = (tag[0] + 1, client), call["value"]
                 call["result"] = value if call["value"] is None else None

@@ -15,14 +15,14 @@ class Causal(rs.Node):
 
     def multicast(self, _):
         self.clock[self.id] += 1
-        name, past = (self.id, self.clock[self.id]), {one for one, _ in self.delivered}
+        name, past = (self.id, self.clock[self.id]), {earlier for earlier, _ in self.delivered}
         self.delivered.append((name, past))
         others = [peer for peer in self.peers if peer != self.id]
         self.send(others, "data", stamp=self.clock, name=name, past=past)
 
     def on_data(self, sender, stamp, name, past):
         self.waiting.append((sender, stamp, name, past))
-        while ready := [one for one in self.waiting if self.is_next(*one[:2])]:
+        while ready := [message for message in self.waiting if self.is_next(*message[:2])]:
             self.waiting.remove(ready[0])
             self.clock[ready[0][0]] += 1
             self.delivered.append(ready[0][2:])

@@ -24,4 +24,4 @@ class Uniform(rs.Node):
     @staticmethod
     def eventually(nodes, crashed):
         """What any peer has delivered, all correct peers deliver."""
-        return all(one.delivered <= node.delivered for one in nodes + crashed for node in nodes)
+        return all(peer.delivered <= node.delivered for peer in nodes + crashed for node in nodes)
