@@ -93,7 +93,7 @@ def test_changes_of_attributes_are_events():
 # --- members ---
 
 
-def test_built_in_gossip_maintains_members_for_a_node_only_reading_them():
+def test_built_in_gossip_maintains_members_for_a_node_without_its_own_list():
     played = Played("def members_changed(self): self.last = self.members", "5 FAIL 2")
     assert played.nodes[0].last == [1, 3]
 

@@ -157,7 +157,7 @@ def test_read_repair_heals_a_replica_on_a_read_at_any_level() -> None:
     assert not is_healed("80 READ tea ALL", HINTS=0, mistake="repairs go astray")
 
 
-def test_a_read_at_one_is_stale_once_and_does_not_wait_for_its_repair() -> None:
+def test_a_read_at_level_one_is_stale_once_and_does_not_wait_for_its_repair() -> None:
     played = scenario(*MISSED, "60 READ tea ONE VIA 3", "80 READ tea ONE VIA 3", HINTS=0)
     assert answers(played)[2:] == ['"old"', '"new"']
     assert [op.ended for op in rs.run(played).history.operations[2:]] == [62, 82]
@@ -204,7 +204,7 @@ def finding(source: rs.Scenario | str, schedules: int = 200, **options: object):
 
 
 @pytest.mark.slow
-def test_the_search_shows_a_stale_read_at_one() -> None:
+def test_the_search_shows_a_stale_read_at_level_one() -> None:
     assert not violated(rs.load("stale-read"))
     found, (write, read), why = finding("stale-read")
     assert write.outcome == "success"

@@ -43,7 +43,7 @@ def test_by_rules_9_the_last_of_two_peers_goes_on_with_a_newcomer():
     assert results(played) == ["a", "a"]
 
 
-def test_by_rules_9_a_newcomer_is_a_witness_once_it_was_admitted():
+def test_under_rules_9_an_admitted_newcomer_lets_a_last_survivor_serve_again():
     lines = ["20 CREATE k a", "30 JOIN 4", *(f"90 FAIL {peer}" for peer in (2, 3, 4))]
     assert results(scenario(3, *lines, "130 RESTART 4 KEEP", "180 READ k", rules=9)) == ["a", "a"]
 

@@ -170,7 +170,7 @@ def test_after_a_power_failure_only_rules_7_wait_for_a_single_peer():
 
 
 @pytest.mark.parametrize("burst", [6, 100])
-def test_all_updates_of_a_burst_and_all_later_ones_succeed_in_their_order(burst):
+def test_a_burst_of_updates_and_all_later_updates_succeed_in_order(burst):
     ticks = [30] * burst + [*range(33, 151, 3)]
     lines = [f"{tick} UPDATE tea v{number}" for number, tick in enumerate(ticks)]
     values = [f"v{number}" for number in range(len(ticks))]
