@@ -146,7 +146,7 @@ def write_class(folder: Path) -> Path:
 
 def points(grade: dict[str, Any]) -> list[int | None]:
     """Return the points of both assignments."""
-    return [grade[one] and grade[one]["total"] for one in ("mp1", "mp2")]
+    return [grade[assignment] and grade[assignment]["total"] for assignment in ("mp1", "mp2")]
 
 
 def main(folder: Path, work: Path) -> None:
@@ -252,25 +252,25 @@ def main(folder: Path, work: Path) -> None:
     shell(*writes_book)
 
     seen = {}
-    for one in *runs, *of_cpp:
-        info = get(f"/runs/{one}")
+    for run_key in *runs, *of_cpp:
+        info = get(f"/runs/{run_key}")
         tick = info["tick"]
-        seen[one] = {
+        seen[run_key] = {
             "run_id": info["run_id"],
             "tick": tick,
             "label": info["label"],
             "parent": info["parent"],
             "actions": info["actions"],
-            "hash": get(f"/runs/{one}/hash?tick={tick}")["hash"],
+            "hash": get(f"/runs/{run_key}/hash?tick={tick}")["hash"],
             "operations": [
                 f"{o['kind']} {o['key']} {o['started']}-{o['ended']} {o['outcome']}"
-                for o in get(f"/runs/{one}/history")["operations"]
+                for o in get(f"/runs/{run_key}/history")["operations"]
                 if o["kind"] != "create" or o["outcome"] != "success"
             ],
-            "points": points(get(f"/runs/{one}/grade")),
+            "points": points(get(f"/runs/{run_key}/grade")),
         }
     expected = {
-        "cpp": {one: seen.pop(one) for one in of_cpp},
+        "cpp": {run_key: seen.pop(run_key) for run_key in of_cpp},
         "runs": seen,
         "scenarios": {"own": OWN, "my-notes": NOTES},
         "grading": grading,

@@ -57,13 +57,13 @@ def commands(command: click.Command, name: str) -> Iterator[str]:
         for flag in (*option.opts, *option.secondary_opts):
             yield f"shell {name} {flag}"
         if isinstance(option.type, click.Choice):
-            yield from (f"shell {name} {option.opts[0]} {one}" for one in option.type.choices)
+            yield from (f"shell {name} {option.opts[0]} {choice}" for choice in option.type.choices)
     if isinstance(command, click.Group):
         context = click.Context(command)
-        for one in command.list_commands(context):
-            found = command.get_command(context, one)
+        for subcommand in command.list_commands(context):
+            found = command.get_command(context, subcommand)
             assert found is not None
-            yield from commands(found, f"{name} {one}")
+            yield from commands(found, f"{name} {subcommand}")
 
 
 def rest() -> Iterator[str]:
@@ -74,7 +74,7 @@ def rest() -> Iterator[str]:
             route = f"rest {method.upper()} {path}"
             yield route
             yield f"{route} is {operation['operationId']} of {operation['tags'][0]}"
-            yield from (f"{route} ?{one['name']}" for one in operation["parameters"])
+            yield from (f"{route} ?{parameter['name']}" for parameter in operation["parameters"])
             for media, content in operation.get("requestBody", {}).get("content", {}).items():
                 yield f"{route} takes {media} {content['schema'].get('$ref', '')}".strip()
             for status, answer in operation["responses"].items():

@@ -19,7 +19,7 @@ def test_the_summary_of_a_class_keeps_its_figures():
     assert summary.figures.startswith("2 log sets, 1 with full marks; mean 75.0 of 90")
 
 
-def test_a_class_of_logs_is_graded_with_the_calls_of_0_11(tmp_path):
+def test_class_of_logs_can_be_graded_with_the_api_of_release_0_11(tmp_path):
     files = {f"class/{login}/read.log": golden("read") for login in ("alee", "bb")}
     written(tmp_path, files | {"r.csv": "Student,ID,Section,Login\nAnn,1,A,alee\nBob,2,A,bb"})
     found = grader.LogClass.of(
@@ -35,7 +35,7 @@ def test_a_class_of_logs_is_graded_with_the_calls_of_0_11(tmp_path):
     assert [sheet.corrected(grade).section.total for grade in graded] == [43, 70]
 
 
-def test_a_sheet_that_is_given_no_maxima_takes_those_of_the_graded_edition(tmp_path):
+def test_mark_sheet_defaults_to_the_maximum_points_of_the_graded_edition(tmp_path):
     [log_set] = grader.find_log_sets(
         written(tmp_path, {"multifailure.log": golden("multifailure")})
     )

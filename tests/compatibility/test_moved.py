@@ -58,7 +58,7 @@ def moved(request, tmp_path, monkeypatch):
     ],
 )
 @pytest.mark.parametrize("order", [1, -1])
-def test_an_old_import_gives_the_very_same(moved, then, today, order):
+def test_old_import_path_gives_the_same_object(moved, then, today, order):
     found = [{}, {}]
     for line, names in zip([then, today][::order], found, strict=True):
         exec(line, names)
@@ -70,17 +70,17 @@ def test_an_old_pickle_loads(moved):
     assert type(cause) is import_module("old.why.deep.cause").Cause
 
 
-def test_an_old_program_runs(moved):
+def test_moved_module_runs_as_main_under_its_old_path(moved):
     assert runpy.run_module("old.history.tables", run_name="__main__")["name"] == "__main__"
 
 
-def test_what_never_was_is_not_found(moved):
+def test_unknown_module_under_a_moved_package_is_not_found(moved):
     with pytest.raises(ModuleNotFoundError, match=r"old\.history\.why\.never"):
         import_module("old.history.why.never")
 
 
 @pytest.mark.slow
-def test_each_line_leads_from_a_free_path_to_a_module():
+def test_each_moved_path_is_unused_and_imports_its_new_module():
     for old, new in MOVED.items():
         place = Path(ringscope.__file__).parents[1].joinpath(*old.split("."))
         assert not place.with_suffix(".py").exists(), f"{old} is hidden"

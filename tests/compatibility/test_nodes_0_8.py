@@ -59,7 +59,7 @@ def assert_is_only_an_attribute(line, handlers):
 @pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*liveness is checked without it")
 @pytest.mark.parametrize("line", LINES)
-def test_a_name_that_has_a_meaning_today_stays_the_author_s(line):
+def test_old_node_attribute_with_a_newly_reserved_name_has_no_effect(line):
     assert_is_only_an_attribute(line, STORE)
 
 
@@ -88,7 +88,7 @@ def test_the_counter_still_takes_the_operations_of_the_store(lines):
     assert parse_with_node(text, "old", "old", find_node("counter")).node == "counter@1189b09cc965"
 
 
-def test_other_scenarios_get_today_s_counter():
+def test_scenarios_without_store_operations_get_the_current_counter():
     for lines in "", "AT 9 READ # all", "AT 9 READ VIA 2", "AT 9 ADD 1":
         assert parse_scenario(f"MAX_NNB: 3\nNODE: counter\n{lines}\n", "new").workload
     today = find_node("counter").reference

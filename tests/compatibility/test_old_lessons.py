@@ -105,7 +105,7 @@ def test_story_caption_about_a_corrected_verdict_gets_todays_verdict():
     assert "durability is open" in only.text
 
 
-def test_story_caption_that_is_still_right_stays_as_it_is():
+def test_story_caption_that_is_still_right_is_unchanged():
     caption = "Something has gone wrong. The property accuracy is violated."
     scene = step("tick 110", caption, "wrong = true")
     [only] = resolve(lesson_text(scene, timeline="AT 30 PARTITION 1-4 | 5-8")).steps
@@ -135,7 +135,7 @@ def test_server_opens_old_lessons_by_short_address_and_by_link(tmp_path):
         database.executemany("INSERT INTO lessons VALUES (?, ?, ?)", rows)
     with application(Config(folder)) as client:
         shared = client.get("/api/lessons/lost").json
-        assert [one["tick"] for one in shared["steps"]] == [35, 51]
+        assert [scene["tick"] for scene in shared["steps"]] == [35, 51]
         assert client.post("/api/lessons", json={"text": LOST, "name": "lost"}).json == shared
         assert client.get("/api/lessons/changed").status_code == 200
         assert client.post("/api/lessons/edit", json={"name": "changed"}).status_code == 200

@@ -62,7 +62,7 @@ def test_the_imports_of_the_manuals_work() -> None:
     exec(IMPORTS, {})
 
 
-def test_a_measure_may_define_see() -> None:
+def test_measure_may_define_the_old_see_method() -> None:
     class crashes(rs.Measure):  # noqa: N801
         count = 0
 
@@ -76,7 +76,7 @@ def test_a_measure_may_define_see() -> None:
     assert list(found["crashes"]) == [1, 1]
 
 
-def test_see_may_come_from_another_class() -> None:
+def test_measure_may_inherit_the_old_see_method_from_a_mixin() -> None:
     class Counting:
         def see(self, event):
             self.count += 1
@@ -90,7 +90,7 @@ def test_see_may_come_from_another_class() -> None:
     assert rs.sweep("singlefailure", mixed, seeds=range(1), executor=ONE)["count"][0] > 0
 
 
-def test_a_subclass_of_a_measure_may_call_see_of_its_base() -> None:
+def test_measure_subclass_may_call_the_old_see_method_of_its_base() -> None:
     class again(rs.measures.outcomes):  # type: ignore[misc]  # noqa: N801
         def see(self, event):  # type: ignore[no-untyped-def]
             super().see(event)
@@ -100,7 +100,7 @@ def test_a_subclass_of_a_measure_may_call_see_of_its_base() -> None:
     assert here.equals(there)
 
 
-def test_an_observer_may_define_see() -> None:
+def test_observer_may_define_the_old_see_method() -> None:
     from ringscope.scenario import load_scenario
     from ringscope.simulation.run import run
 
@@ -116,7 +116,7 @@ def test_an_observer_may_define_see() -> None:
     assert seen.events
 
 
-def test_a_property_may_define_see_and_read_its_evidence() -> None:
+def test_property_may_define_the_old_see_method_and_read_its_evidence() -> None:
     from ringscope.events import OperationEnded
     from ringscope.history import properties
     from ringscope.history.properties import Property, Verdict
@@ -141,9 +141,9 @@ def test_a_property_may_define_see_and_read_its_evidence() -> None:
         found = properties.judge_run(load_scenario("testcases/read.conf"), seed=7)
     finally:
         properties.PROPERTIES = before
-    assert [one.standing for one in found if one.name == "responsiveness"] == ["violated"]
+    assert [prop.standing for prop in found if prop.name == "responsiveness"] == ["violated"]
 
 
 @pytest.mark.slow
-def test_a_placement_is_a_pair() -> None:
+def test_scenario_placement_still_equals_a_pair() -> None:
     assert rs.load("read").placement == rs.load("raft").placement == (3, 1)

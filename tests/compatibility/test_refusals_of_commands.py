@@ -123,7 +123,7 @@ def test_grade_without_seeds_gives_an_empty_table_and_a_warning(caplog):
 
 @pytest.mark.parametrize("seed", [-1, 2**64 - 1])
 @pytest.mark.slow  # It may be the first to import pandas.
-def test_sweep_runs_a_seed_that_a_scenario_cannot_have(seed, caplog):
+def test_sweep_runs_an_out_of_range_seed_with_a_warning(seed, caplog):
     table = rs.sweep(SMALL, rs.measures.messages, seeds=[seed])
     assert (list(table["seed"]), list(table["messages"])) == ([seed], [493])
     assert "cannot repeat" in caplog.text
@@ -168,7 +168,7 @@ def test_folder_of_logs_does_not_hide_the_shipped_scenario_from_a_path():
     assert rs.load(Path("read")).crud_test == "READ"
 
 
-def test_path_means_the_users_file_if_there_is_one():
+def test_path_prefers_the_users_file_to_a_shipped_scenario():
     Path("read").write_text(SMALL)
     assert rs.load(Path("read")).peers == 4
 

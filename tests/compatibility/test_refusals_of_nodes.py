@@ -54,7 +54,7 @@ def test_cancel_of_none_gets_one_warning_under_all_rules(rules, caplog):
     assert caplog.text.count(".py:9: this cancels nothing") == 1
 
 
-def test_the_command_passes_a_node_that_cancels_none(tmp_path, monkeypatch):
+def test_run_command_passes_a_node_that_cancels_none(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "phases.py").write_text(PHASES)
     done = CliRunner().invoke(main, "run phases.py")
@@ -105,7 +105,7 @@ def test_a_dropped_generator_that_loses_no_work_gets_a_warning(timer, caplog):
 # --- claims and data ------------------------------------------------------------------------------
 
 
-def test_a_claim_that_only_adds_a_sentence_gets_a_warning(caplog):
+def test_invariant_that_changes_a_node_harmlessly_gets_a_warning(caplog):
     body = """
         def start(self): self.is_seen = False
         @staticmethod
@@ -120,7 +120,9 @@ def test_a_claim_that_only_adds_a_sentence_gets_a_warning(caplog):
 
 
 @pytest.mark.parametrize(("saved_as", "settings"), [("cp1252", {}), ("utf-8", {"rules": 9})])
-def test_data_without_an_encoding_get_a_warning(saved_as, settings, tmp_path, monkeypatch, caplog):
+def test_data_file_opened_without_an_encoding_gets_a_warning(
+    saved_as, settings, tmp_path, monkeypatch, caplog
+):
     monkeypatch.setattr("locale.getpreferredencoding", lambda _: "cp1252")
     (tmp_path / "greeting.txt").write_text("Grüße", saved_as)
     source = """
@@ -164,7 +166,7 @@ def test_a_generator_in_a_workload_that_no_verdict_needs_gets_a_warning(methods,
     assert "must return at once" in caplog.text
 
 
-def test_a_word_outside_a_literal_gets_a_warning(caplog):
+def test_argument_outside_its_literal_type_gets_a_warning(caplog):
     run = rs.run(with_workload("def add(self, amount: Literal[1, 2]): return amount", "ADD 77"))
     assert (run.properties.kept.all(), run.history.operations[0].value) == (True, "77")
     assert caplog.text.count("expects 1 or 2 as its amount, but gets '77'") == 1
@@ -201,7 +203,7 @@ def test_random_schedules_take_the_numbers_of_release_0_10(given):
     assert count_schedules(RandomSchedules(SMALL, faults=["loss"], **given)) == 1
 
 
-def test_the_library_may_ask_for_many_operations():
+def test_random_schedules_accept_more_than_10000_operations():
     assert RandomSchedules(SMALL, operations=10_001).operations == 10_001
 
 
@@ -227,7 +229,7 @@ def test_a_systematic_search_takes_the_numbers_of_release_0_10(fault, given):
     assert count_schedules(ExhaustiveSchedules(SMALL, fault, **given)) == 1
 
 
-def test_a_fault_that_would_never_last_is_still_refused():
+def test_exhaustive_search_still_refuses_a_pause_of_zero_ticks():
     with pytest.raises(rs.ScenarioError, match="lasting must be a whole number from 1 up"):
         ExhaustiveSchedules(SMALL, "PAUSE", lasting=0)
 

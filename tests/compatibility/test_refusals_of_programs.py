@@ -172,7 +172,7 @@ def write_caller(write, calls):
 
 
 @pytest.mark.parametrize("rules", [9, 10])
-def test_calls_that_gave_a_correct_result_give_it_again(write, play, rules):
+def test_system_calls_that_were_correct_in_release_0_10_give_the_same_results(write, play, rules):
     played = play(write_caller(write, CORRECT), rules=rules)
     assert dict(zip(CORRECT, played.printed, strict=True)) == CORRECT
     assert {kind for kind, _ in played.observed} == (set() if rules == 9 else {"option", "limit"})
@@ -186,7 +186,7 @@ def test_rules_9_keep_the_results_that_rules_10_refuse_or_correct(write, play):
 @pytest.mark.parametrize(
     ("call", "limit"), [("stream(least=8)", "SO_RCVLOWAT"), ("echo(socket.MSG_TRUNC, 2)", "TRUNC")]
 )
-def test_an_option_or_flag_is_refused_where_it_would_change_the_data(write, call, limit):
+def test_socket_option_or_flag_that_would_change_the_data_is_refused(write, call, limit):
     with pytest.raises(rs.ScenarioError, match=f"{limit}, which is a limit of Ringscope"):
         _ = rs.run(write_caller(write, [call])).history
 
@@ -200,26 +200,28 @@ def test_an_option_or_flag_is_refused_where_it_would_change_the_data(write, call
         "socket.if_nameindex()",
     ],
 )
-def test_a_program_that_works_after_a_limit_passes(write, probe):
+def test_program_that_works_despite_an_unsupported_call_passes(write, probe):
     greeting = "socket.socket(type=socket.SOCK_DGRAM).sendto(b'hi', ('vm1', 7))"
     assert rs.run(write(f"{probe}\n{greeting}\ninput()", peers=2)).properties.kept.all()
 
 
 @pytest.mark.parametrize("command", ["run mine.py", "hunt mine.py --schedules 2 --jobs 1"])
-def test_a_program_that_only_hides_a_limit_gets_no_verdict(write, monkeypatch, command):
+def test_program_that_only_swallows_an_unsupported_call_gets_no_verdict(
+    write, monkeypatch, command
+):
     file = write("try: socket.socket().sendmsg([])\nexcept Exception: input()", peers=2)
     monkeypatch.chdir(file.parent)
     done = CliRunner().invoke(main, command)
     assert (done.exit_code, "a peer has no sendmsg" in " ".join(done.output.split())) == (2, True)
 
 
-def test_a_program_that_only_hides_a_limit_plays_under_rules_9(write, caplog):
+def test_program_that_only_swallows_an_unsupported_call_runs_under_rules_9(write, caplog):
     file = write("try: socket.socket().sendmsg([])\nexcept Exception: input()", peers=2)
     assert rs.run(file, rules=9).properties.kept.all()
     assert "a peer has no sendmsg" in caplog.text
 
 
 @pytest.mark.parametrize("name", ["detects_within", "detect_within"])
-def test_an_attribute_like_detects_within_stays_the_users_own(write, name):
+def test_user_attribute_named_like_detects_within_is_not_refused(write, name):
     settings = f"{name} = '5 s'\ndef prepare(self): print(self.{name})"
     assert rs.run(write("input()", settings)).properties.kept.all()

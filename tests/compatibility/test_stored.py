@@ -13,21 +13,21 @@ from ringscope.teaching.lessons.lesson_file import parse_lesson
 from ringscope.teaching.lessons.resolve import resolve_lesson
 
 each_release, since_0_8, since_0_9, since_0_10 = (
-    pytest.mark.parametrize("release", RELEASES[first:], ids=lambda one: one.folder.name)
+    pytest.mark.parametrize("release", RELEASES[first:], ids=lambda release: release.folder.name)
     for first in range(4)
 )
 
 
 def operations(run: rs.Run) -> list[str]:
     return [
-        f"{one.kind} {one.key} {one.started}-{one.ended} {one.outcome}"
-        for one in run.history.operations
-        if one.kind != "create" or one.outcome != "success"
+        f"{op.kind} {op.key} {op.started}-{op.ended} {op.outcome}"
+        for op in run.history.operations
+        if op.kind != "create" or op.outcome != "success"
     ]
 
 
 @each_release
-def test_a_recording_is_the_run_again(release: Release, tmp_path: Path) -> None:
+def test_old_recording_reproduces_its_run(release: Release, tmp_path: Path) -> None:
     recording = tmp_path / "events.jsonl"
     recording.write_bytes(gzip.decompress((release.folder / "events.jsonl.gz").read_bytes()))
     run = rs.run(recording)
@@ -39,8 +39,10 @@ def test_a_recording_is_the_run_again(release: Release, tmp_path: Path) -> None:
 
 
 @each_release
-def test_a_saved_scenario_is_the_run_again(release: Release) -> None:
-    [expected] = [one for one in release.expected["runs"].values() if one["label"] == "lecture 3"]
+def test_old_saved_scenario_reproduces_its_run(release: Release) -> None:
+    [expected] = [
+        stored for stored in release.expected["runs"].values() if stored["label"] == "lecture 3"
+    ]
     # Release 0.6 wrote no rules into the file, so the manual tells its users to add them.
     options = {"rules": 6} if release.name == "0.6" else {}
     run = rs.run(release.folder / "run.conf", **options)
@@ -49,7 +51,7 @@ def test_a_saved_scenario_is_the_run_again(release: Release) -> None:
 
 
 @since_0_10
-def test_a_finding_is_the_run_again_and_shows_its_violation(release: Release) -> None:
+def test_old_finding_reproduces_its_run_and_its_violation(release: Release) -> None:
     node = release.folder / "instance/ringscope.nodes/tally.py"
     run, then = rs.run(release.folder / "finding.conf", node=node), release.expected["finding"]
     assert run.id == then["run_id"]
@@ -57,7 +59,7 @@ def test_a_finding_is_the_run_again_and_shows_its_violation(release: Release) ->
 
 
 @each_release
-def test_a_sweep_goes_on_where_it_stopped(release: Release, tmp_path: Path) -> None:
+def test_old_sweep_resumes_without_recomputing(release: Release, tmp_path: Path) -> None:
     kept = shutil.copy(release.folder / "sweep.jsonl", tmp_path)
     before = Path(kept).read_bytes()
     found = rs.sweep(
@@ -69,9 +71,11 @@ def test_a_sweep_goes_on_where_it_stopped(release: Release, tmp_path: Path) -> N
 
 
 @each_release
-def test_a_lesson_keeps_the_rules_that_it_was_made_with(release: Release) -> None:
+def test_old_lesson_keeps_the_rules_of_its_release(release: Release) -> None:
     lesson = resolve_lesson(
         parse_lesson((release.folder / "lesson.toml").read_text("utf-8"), "lesson")
     )
     assert f"RULES: {release.rules}" in lesson.conf.splitlines()
-    assert rs.run(lesson.conf).id in [one["run_id"] for one in release.expected["runs"].values()]
+    assert rs.run(lesson.conf).id in [
+        stored["run_id"] for stored in release.expected["runs"].values()
+    ]

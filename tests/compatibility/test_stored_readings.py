@@ -22,7 +22,7 @@ RUN_ID = "1b64e25fa6613034"
 
 
 @pytest.mark.slow
-def test_in_the_database_and_in_a_link(tmp_path: Path) -> None:
+def test_text_of_release_0_6_keeps_its_run_id_in_the_database_and_in_a_link(tmp_path: Path) -> None:
     folder = shutil.copytree(Path(__file__).parent / "stored-0.6/instance", tmp_path / "instance")
     with closing(sqlite3.connect(folder / "ringscope.sqlite")) as file, file:
         [run] = file.execute("SELECT id FROM runs").fetchone()
@@ -38,14 +38,18 @@ def test_in_the_database_and_in_a_link(tmp_path: Path) -> None:
     assert "# mine\n" in stored["conf"]
 
 
-def test_in_a_recording_and_in_a_saved_file(tmp_path: Path) -> None:
+def test_text_of_release_0_6_keeps_its_run_id_in_a_recording_and_a_saved_file(
+    tmp_path: Path,
+) -> None:
     started = {"name": "old", "scenario": TEXT, "seed": 425, "engine": "0.6.0"}
     events = [
         {"event": "RunStarted", "tick": 0, **started},
         {"event": "ActionApplied", "tick": 30, "line": INJECTED, "injected": True},
     ]
     for name, text in {
-        "events.jsonl": "".join(json.dumps(one, separators=(",", ":")) + "\n" for one in events),
+        "events.jsonl": "".join(
+            json.dumps(event, separators=(",", ":")) + "\n" for event in events
+        ),
         "run.conf": f"{TEXT}SEED: 425\nRULES: 6\n# by hand\n{INJECTED}\n",
     }.items():
         (tmp_path / name).write_text(text, "utf-8")

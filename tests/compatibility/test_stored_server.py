@@ -45,11 +45,13 @@ def seen(client: FlaskClient, run: str) -> dict[str, Any]:
         **{name: info[name] for name in ("run_id", "tick", "label", "parent", "actions")},
         "hash": get(f"/hash?tick={info['tick']}")["hash"],
         "operations": [
-            f"{one['kind']} {one['key']} {one['started']}-{one['ended']} {one['outcome']}"
-            for one in get("/history")["operations"]
-            if one["kind"] != "create" or one["outcome"] != "success"
+            f"{op['kind']} {op['key']} {op['started']}-{op['ended']} {op['outcome']}"
+            for op in get("/history")["operations"]
+            if op["kind"] != "create" or op["outcome"] != "success"
         ],
-        "points": [grade[one] and grade[one]["total"] for one in ("mp1", "mp2")],
+        "points": [
+            grade[assignment] and grade[assignment]["total"] for assignment in ("mp1", "mp2")
+        ],
     }
 
 
@@ -81,7 +83,7 @@ def check_all(folder: Path, expected: dict[str, Any] = EXPECTED) -> None:
 
 
 @pytest.mark.slow
-def test_everything_opens_with_equal_histories(folder: Path) -> None:
+def test_old_server_folder_opens_with_equal_histories(folder: Path) -> None:
     check_all(folder)
     check_all(folder)
 
@@ -114,7 +116,7 @@ runpy.run_path(sys.argv[1])["check_all"](Path(sys.argv[2]))
 
 
 @pytest.mark.slow
-def test_so_it_does_in_a_release_with_other_rules(folder: Path) -> None:
+def test_old_server_folder_opens_with_equal_histories_under_future_rules(folder: Path) -> None:
     command = [sys.executable, "-c", NEXT_RELEASE, __file__, str(folder)]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
@@ -144,7 +146,7 @@ def test_a_migration_that_is_killed_loses_nothing(folder: Path) -> None:
     check_all(folder)
 
 
-def test_a_damaged_log_costs_nothing_else(folder: Path) -> None:
+def test_damaged_log_table_does_not_lose_the_runs(folder: Path) -> None:
     with closing(sqlite3.connect(folder / "ringscope.sqlite")) as file:
         [(page,)] = file.execute("SELECT rootpage FROM sqlite_master WHERE name = 'log_pieces'")
         [(size,)] = file.execute("PRAGMA page_size")
@@ -163,14 +165,14 @@ def test_a_folder_can_go_back_to_release_0_6_for_a_while(folder: Path) -> None:
     check_all(folder)
 
 
-def test_the_runs_of_lessons_are_still_known(folder: Path) -> None:
+def test_old_lesson_runs_are_recognized_by_their_label(folder: Path) -> None:
     [run, *_] = EXPECTED["runs"]
     change(folder, "UPDATE runs SET label = 'Lesson: Gossip' WHERE id = ?", run)
     with application(Config(folder)) as client:
-        assert [one["id"] for one in client.get("/api/runs").json if one["of_lesson"]] == [run]
+        assert [info["id"] for info in client.get("/api/runs").json if info["of_lesson"]] == [run]
 
 
-def test_what_cannot_be_read_is_left_out_and_logged(
+def test_unreadable_runs_and_gradings_are_skipped_and_logged(
     folder: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     [lost, *_] = EXPECTED["runs"]
@@ -185,26 +187,30 @@ def test_what_cannot_be_read_is_left_out_and_logged(
 
 
 @pytest.mark.slow
-def test_a_scenario_of_a_user_is_never_hidden_by_a_shipped_one(folder: Path) -> None:
+def test_user_scenario_is_never_hidden_by_a_shipped_scenario(folder: Path) -> None:
     change(folder, "UPDATE scenarios SET name = 'read' WHERE name = 'own'")
     with application(Config(folder)) as client:
         own = client.get("/api/scenarios/read").json
         assert (own["text"], own["shipped"]) == (EXPECTED["scenarios"]["own"], False)
-        assert [one["name"] for one in client.get("/api/scenarios").json].count("read") == 1
+        assert [scenario["name"] for scenario in client.get("/api/scenarios").json].count(
+            "read"
+        ) == 1
         assert client.delete("/api/scenarios/read").status_code == 204
         assert client.get("/api/scenarios/read").json["shipped"] is True
 
 
-def test_a_shared_run_is_played_by_the_rules_of_its_id(folder: Path) -> None:
+def test_shared_run_uses_the_rules_that_match_its_id(folder: Path) -> None:
     """A link of release 0.6 has the text, without rules, and the run id."""
-    expected = next(one for one in EXPECTED["runs"].values() if one["label"] == "lecture 3")
+    expected = next(
+        stored for stored in EXPECTED["runs"].values() if stored["label"] == "lecture 3"
+    )
     body = {"text": (STORED / "run.conf").read_text(), "run_id": expected["run_id"]}
     with application(Config(folder)) as client:
         run = client.post("/api/runs", json=body).json
         assert (run["run_id"], run["rules"]) == (expected["run_id"], 6)
 
 
-def test_a_run_shared_before_rules_had_numbers_gets_the_oldest(
+def test_run_shared_before_rules_had_numbers_gets_the_oldest_rules(
     folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setitem(RULES, 7, "Something differs.")

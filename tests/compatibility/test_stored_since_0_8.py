@@ -26,7 +26,7 @@ def folder(release, tmp_path):
 
 @pytest.mark.slow
 @since_0_8
-def test_runs_open_with_equal_histories_also_if_their_node_is_served_no_more(release, folder):
+def test_old_runs_open_with_equal_histories_even_if_their_node_is_not_served(release, folder):
     assert len([*folder.glob("ringscope.nodes/mine@*.py")]) == 2
     check_all(folder, release.expected)
 
@@ -69,11 +69,11 @@ def played_lesson(release):
 
 @pytest.mark.slow
 @since_0_8
-def test_a_shared_lesson_has_its_address_and_its_scenes(release, folder):
+def test_old_shared_lesson_keeps_its_address_and_its_scenes(release, folder):
     code, then = release.expected["lesson"]["code"], played_lesson(release)
     with application(Config(folder)) as client:
         assert as_then(client.get(f"/api/lessons/{code}").json, then) == then
-        assert code in [one["code"] for one in client.get("/api/shared-lessons").json]
+        assert code in [lesson["code"] for lesson in client.get("/api/shared-lessons").json]
 
 
 def points(book):
@@ -92,7 +92,7 @@ def test_a_server_keeps_the_grades_of_a_class(release, folder):
 @pytest.mark.slow
 @NEEDS_MAKE
 @since_0_8
-def test_a_grade_book_is_continued(release, tmp_path):
+def test_old_grade_book_can_be_continued(release, tmp_path):
     book = shutil.copytree(release.folder / "book", tmp_path / "book")
     students = write_class(tmp_path / "class")
     shutil.copytree(students / "first", students / "late")

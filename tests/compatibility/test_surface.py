@@ -27,7 +27,7 @@ def read_surface(release: Release) -> set[str]:
 
 
 @each_release
-def test_nothing_is_taken_away(release: Release) -> None:
+def test_no_released_public_name_is_removed(release: Release) -> None:
     missing = read_surface(release) - {*surface_today()} - CORRECTED
     # A parameter that needed a value may have a default now.
     assert (
@@ -37,7 +37,7 @@ def test_nothing_is_taken_away(release: Release) -> None:
 
 
 @each_release
-def test_nothing_more_is_needed(release: Release) -> None:
+def test_no_released_function_gains_a_required_parameter(release: Release) -> None:
     """A call of an earlier release still gives all that has to be given."""
     old = read_surface(release)
     known = {line.split("(")[0] for line in old if "(" in line}
@@ -64,7 +64,7 @@ def list_undocumented_names(lines: Iterable[str], pages: list[str]) -> list[str]
     )
 
 
-def test_a_new_name_of_the_library_is_private_unless_the_manual_documents_it() -> None:
+def test_new_library_names_are_private_or_documented() -> None:
     pages = [page.read_text("utf-8") for page in DOCS.rglob("*.md")]
     assert list_undocumented_names(surface_today(), pages) == [], (
         "The next release would have to keep these names for good. Begin each with an "
@@ -72,7 +72,7 @@ def test_a_new_name_of_the_library_is_private_unless_the_manual_documents_it() -
     )
 
 
-def test_a_new_method_is_noticed_until_a_page_documents_it(monkeypatch) -> None:
+def test_new_public_method_is_reported_until_documented(monkeypatch) -> None:
     monkeypatch.setattr(Cluster, "_peek", Cluster.step, raising=False)
     monkeypatch.setattr(Cluster, "peek", Cluster.step, raising=False)
     lines = [line for line in surface() if "peek" in line]

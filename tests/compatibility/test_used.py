@@ -17,19 +17,21 @@ def used(release: Release) -> dict[str, object]:
 
 
 @each_release
-def test_each_line_is_recorded_with_each_release_that_took_it(release: Release) -> None:
+def test_each_user_command_is_recorded_for_every_release_that_supported_it(
+    release: Release,
+) -> None:
     assert [*used(release)] == [use.line for use in uses_of(release.folder)]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("line", USES)
-def test_a_line_does_what_it_did(line: str) -> None:
+def test_user_command_gives_the_results_recorded_by_earlier_releases(line: str) -> None:
     is_cpp = any(word.endswith("/") for word in line.split())
     if is_cpp and not any(map(shutil.which, ("g++", "clang++"))):
         pytest.skip("needs a C++ compiler")
     # Only a user's scenario or a stored file makes a line differ from release to release.
     varies, today = ".conf" in line or "{stored}" in line, None
-    for release in (one for one in RELEASES if line in used(one)):
+    for release in (old for old in RELEASES if line in used(old)):
         if varies or today is None:
             today, errors = outcome(USES[line], release.folder, f"RULES: {release.rules}\n")
         then = used(release)[line]

@@ -52,7 +52,9 @@ def outcome(use: Use, stored: Path, added: str = "") -> tuple[dict[str, Any], st
         found: dict[str, Any] = {"exit code": done.returncode}
         for path in use.fields:
             steps = [*filter(None, path.split("."))]
-            found[path or "printed"] = [pick(one, *steps) for one in documents(done.stdout)]
+            found[path or "printed"] = [
+                pick(document, *steps) for document in documents(done.stdout)
+            ]
         for file in filter(Path.exists, map(folder.joinpath, use.files)):
             found[file.name] = sha256(file.read_bytes()).hexdigest()[:16]
     return found, done.stderr
@@ -71,7 +73,7 @@ def pick(value: Any, *path: str) -> Any:
     if not path:
         return value
     first, *rest = path
-    return [pick(one, *rest) for one in value] if first == "*" else pick(value[first], *rest)
+    return [pick(item, *rest) for item in value] if first == "*" else pick(value[first], *rest)
 
 
 if __name__ == "__main__":

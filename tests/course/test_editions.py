@@ -19,7 +19,9 @@ GOLDEN = Path(__file__).parent.parent / "golden"
     ("singlefailure", "sending failed", [30, 30, 30, 10, 10]),
     ("singlefailure", "Node 1.0.0.0:0 joined at time 9", [30, 30, 30, 30, 20]),
 ])  # fmt: skip
-def test_a_further_line_costs_points_by_edition(name: str, line: str, points: list[int]) -> None:
+def test_extra_log_line_costs_points_depending_on_the_edition(
+    name: str, line: str, points: list[int]
+) -> None:
     log = read_log(f"{(GOLDEN / f'{name}.log').read_text()}\n 1.0.0.0:0 [9] {line}")
     results = (evaluate_rules(load_scenario(shipped()[name]), log, edition) for edition in EDITIONS)
     assert [sum(result.check.points for result in each) for each in results] == points

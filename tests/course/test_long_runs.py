@@ -11,7 +11,7 @@ from ringscope.teaching.story import build
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["read", "partition"])
-def test_a_story_needs_the_traces_of_its_scenes_only(
+def test_story_is_the_same_if_only_its_scenes_are_traced(
     name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     scenario, stories = rs.load(name), []
@@ -22,7 +22,7 @@ def test_a_story_needs_the_traces_of_its_scenes_only(
 
 
 @pytest.mark.slow
-def test_kept_views_of_keys_equal_new_ones() -> None:
+def test_cached_key_views_equal_fresh_views() -> None:
     timeline = "AT 110 FAIL 3\nAT 140 RESTART 3\nAT 145 DROP 0.3\nAT 160 JOIN 11"
     cluster, cache = Cluster(rs.load("delete", timeline, keys=8, ticks=190)), KeyViewCache()
     while not cluster.finished:

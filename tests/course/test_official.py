@@ -46,7 +46,7 @@ def test_the_seven_scenarios_add_up_to_ninety_and_ninety(
         ("update", "update.5", 296),
     ],
 )
-def test_a_check_is_pending_until_the_tick_that_decides_it_is_over(
+def test_check_is_pending_until_its_deciding_tick_is_over(
     name: str, check: str, decided: int, scenarios: dict[str, Scenario], perfect: dict[str, Lines]
 ) -> None:
     def check_at(tick: int) -> Check:
@@ -77,7 +77,7 @@ def test_a_passed_check_stays_passed(
     assert len(passed) == len(now)
 
 
-def test_completeness_is_decided_by_the_last_removal_it_needs(
+def test_completeness_is_decided_by_the_last_required_removal(
     scenarios: dict[str, Scenario], perfect: dict[str, Lines]
 ) -> None:
     removed = max(
@@ -106,7 +106,7 @@ def test_the_note_explains_how_the_rules_apply(scenarios: dict[str, Scenario]) -
     assert grade_run(parse_scenario("MAX_NNB: 10", "own"), [])[0].checks == ()
 
 
-def test_each_line_has_a_number_and_a_tick() -> None:
+def test_each_log_line_has_a_number_and_a_tick() -> None:
     lines = read_log("131\n\n [0] APP\n 1.0.0.0:0 [7] two\nlines [x]\n 2.0.0.0:0 [9] end\n")
     assert [(line.number, line.tick) for line in lines] == [
         (1, 0), (2, 0), (3, 0), (4, 7), (5, 7), (6, 9),

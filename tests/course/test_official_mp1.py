@@ -58,8 +58,8 @@ def test_peers_need_not_log_their_own_join(
     lines = [line for line in perfect[name] if not is_own_join(line)]
     assert len(lines) == len(perfect[name]) - 10
     assert grade(name, lines) == FULL[name]
-    one = next(line for line in perfect[name] if is_own_join(line))
-    assert grade(name, [line for line in perfect[name] if line != one]) == FULL[name]
+    own_join = next(line for line in perfect[name] if is_own_join(line))
+    assert grade(name, [line for line in perfect[name] if line != own_join]) == FULL[name]
 
 
 @pytest.mark.parametrize("name", list(FULL))
@@ -74,7 +74,7 @@ def test_one_missing_join_costs_all_points_of_the_check(
 BOGUS_JOIN = " 3.0.0.0:0 [50] Node 0.0.0.0:0 joined at time 50"
 
 
-def test_a_bogus_join_costs_all_points_unless_it_replaces_a_missing_one(
+def test_bogus_join_costs_all_points_unless_replacing_a_missing_join(
     perfect: dict[str, Lines], grade: Grade
 ) -> None:
     lines = [*perfect["singlefailure"], BOGUS_JOIN]
@@ -83,7 +83,9 @@ def test_a_bogus_join_costs_all_points_unless_it_replaces_a_missing_one(
     assert grade("singlefailure", compensated) == FULL["singlefailure"]
 
 
-def test_ticks_do_not_matter(perfect: dict[str, Lines], grade: Grade) -> None:
+def test_ticks_of_joins_and_removals_do_not_affect_the_points(
+    perfect: dict[str, Lines], grade: Grade
+) -> None:
     lines = perfect["singlefailure"]
     late_join = [line.replace("[6]", "[699]").replace("time 6", "time 699") for line in lines]
     early_removal = [line.replace("[121]", "[50]").replace("time 121", "time 50") for line in lines]
@@ -126,7 +128,7 @@ def test_removals_logged_by_the_failed_peer_count_too(
         " 3.0.0.0:0 [300] stale entry removed",
     ],
 )
-def test_any_other_removal_costs_the_accuracy_unless_messages_are_lost(
+def test_extra_removal_costs_the_accuracy_points_unless_messages_are_lost(
     line: str, perfect: dict[str, Lines], grade: Grade
 ) -> None:
     for name in "singlefailure", "msgdropsinglefailure":
@@ -173,7 +175,7 @@ def repeated_removal(lines: Lines) -> str:
         (0, 0, 0, 1, 10, 10),
     ],
 )
-def test_points_when_half_the_peers_fail(
+def test_multifailure_gives_partial_points_for_missing_or_extra_removals(
     missing: int,
     false: int,
     repeated: int,
@@ -247,8 +249,8 @@ def test_addresses_that_contain_each_other_are_distinguished() -> None:
 
     removals = [line for line in log.lines if "removed" in line.text]
     down = failed([line.text for line in log.lines])
-    one, other, *_ = (f"{n}.0.0.0:0" for n in range(1, 25) if f"{n}.0.0.0:0" not in down)
-    false = LogLine(1, 300, f" {one} [300] Node {other} removed at time 300")
+    observer, other, *_ = (f"{n}.0.0.0:0" for n in range(1, 25) if f"{n}.0.0.0:0" not in down)
+    false = LogLine(1, 300, f" {observer} [300] Node {other} removed at time 300")
     assert points(log.lines) == (10, 10, 10)
     assert points([line for line in log.lines if line != removals[0]]) == (10, 9, 0)
     assert points([*log.lines, false]) == (10, 10, 0)
@@ -261,7 +263,9 @@ def test_addresses_that_contain_each_other_are_distinguished() -> None:
     )
 
 
-def test_reasons_name_the_rule_the_peers_and_what_was_seen(perfect: dict[str, Lines]) -> None:
+def test_reason_of_a_failed_check_names_the_peers_and_the_evidence(
+    perfect: dict[str, Lines],
+) -> None:
     lines = perfect["singlefailure"]
     numbered = [LogLine(n, 300, text) for n, text in enumerate([*lines, false_removal(lines)], 1)]
     *_, accuracy = grade_membership("single", numbered)

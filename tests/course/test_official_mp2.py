@@ -95,7 +95,7 @@ def always(line: str) -> bool:
         (add(" 1.0.0.0:0 [600] DEBUG: Create Success rate 100 percent"), 0),
     ],
 )
-def test_points_of_damaged_create_logs(
+def test_damaged_create_logs_get_the_points_of_the_course_grader(
     edit: Edit, points: int, perfect: dict[str, Lines], grade: Grade
 ) -> None:
     assert grade("create", edit(perfect["create"])) == {"create.1": points}
@@ -122,7 +122,7 @@ def test_each_created_key_needs_four_success_lines(perfect: dict[str, Lines], gr
         (add(" 1.0.0.0:0 [600] server: Delete Fail invalidKey"), 3, 0),
     ],
 )
-def test_points_of_damaged_delete_logs(
+def test_damaged_delete_logs_get_the_points_of_the_course_grader(
     edit: Edit, first: int, second: int, perfect: dict[str, Lines], grade: Grade
 ) -> None:
     assert grade("delete", edit(perfect["delete"])) == {"delete.1": first, "delete.2": second}
@@ -255,7 +255,7 @@ def cut_before(lines: Lines, tick: int) -> Lines:
 
 @pytest.mark.parametrize("verb", STEP_TESTS)
 @pytest.mark.parametrize(("edit", "lost"), [row[1:] for row in LOSSES], ids=[r[0] for r in LOSSES])
-def test_points_of_damaged_read_and_update_logs(
+def test_damaged_read_and_update_logs_get_the_points_of_the_course_grader(
     edit: Callable[[str], Edit], lost: set[str], verb: str, perfect: dict[str, Lines], grade: Grade
 ) -> None:
     points = grade(verb, edit(verb)(perfect[verb]))

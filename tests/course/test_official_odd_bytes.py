@@ -46,9 +46,7 @@ def test_a_key_ends_at_a_space_and_nowhere_else(perfect: dict[str, Lines], grade
     assert grade("create", asked) == {"create.1": 0}
 
 
-def test_a_backslash_joins_a_line_with_the_next_one(
-    perfect: dict[str, Lines], grade: Grade
-) -> None:
+def test_trailing_backslash_joins_two_log_lines(perfect: dict[str, Lines], grade: Grade) -> None:
     lines = perfect["read"]
     first = next(i for i, line in enumerate(lines) if "coordinator: read success" in line)
     joined = [*lines[:first], f"{lines[first]}\\", *lines[first + 1 :]]

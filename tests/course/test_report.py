@@ -19,7 +19,9 @@ from ringscope.course.report import wilson_interval
         (1, 29, 0.0061, 0.1718),
     ],
 )
-def test_intervals_equal_published_ones(passed: int, total: int, low: float, high: float) -> None:
+def test_wilson_intervals_equal_published_values(
+    passed: int, total: int, low: float, high: float
+) -> None:
     assert wilson_interval(passed, total) == pytest.approx((low, high), abs=5e-5)
 
 

@@ -27,7 +27,7 @@ TEST = "MAX_NNB: 10\nTICKS: 150\nSINGLE_FAILURE: 1\n"
         (f"{TEST}AT 149 JOIN 11\n", "undecided", "scenario.completeness", "undecided"),
     ],
 )
-def test_the_verdict_names_the_check_that_decides_it(text, outcome, check, of_properties):
+def test_verdict_names_the_deciding_check(text, outcome, check, of_properties):
     verdict = (run := rs.run(text)).verdict
     assert (verdict.outcome, verdict.of_properties) == (outcome, of_properties)
     assert (verdict.check and verdict.check.id) == check
@@ -35,7 +35,7 @@ def test_the_verdict_names_the_check_that_decides_it(text, outcome, check, of_pr
     assert f", {outcome}: " in repr(run)
 
 
-def test_an_injected_action_counts_as_a_line_of_the_scenario_does():
+def test_injected_action_affects_the_verdict_like_a_scenario_line():
     scenario = rs.load(TEST)
     inputs = RunInputs.of(scenario, actions=[rs.parse_action("JOIN 11", 149, 10, 150)])
     (engine := RunEngine(inputs, "run")).finish()
@@ -52,14 +52,14 @@ def test_a_large_group_gets_its_verdict_without_a_whole_log(ticks, outcome, invo
 
 
 @pytest.mark.parametrize("options", ["--properties", "--properties --seeds 1-2"])
-def test_an_undecided_run_is_no_success_but_a_plain_run_judges_nothing(options, invoke):
+def test_undecided_run_exits_with_1_only_with_the_properties_option(options, invoke):
     Path("late.conf").write_text(LATE_CRASH)
     result = invoke("run", "late.conf", *options.split())
     assert (result.exit_code, "Undecided. Completeness in late: " in result.stdout) == (1, True)
     assert invoke("run", "late.conf").exit_code == 0
 
 
-def test_the_properties_alone_give_the_exit_code_of_their_option_and_it_says_so(invoke):
+def test_properties_option_bases_the_exit_code_on_properties_alone_and_prints_a_note(invoke):
     Path("slow.conf").write_text("MAX_NNB: 4\nKEYS: 5\nTICKS: 120\nCRUD_TEST: CREATE\nREPLICAS: 2")
     judged, graded = invoke("run", "slow.conf", "--properties"), invoke("grade", "slow.conf")
     assert (judged.exit_code, graded.exit_code) == (0, 1)

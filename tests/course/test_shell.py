@@ -66,11 +66,11 @@ from ringscope.exports.debug_log import LogLine
         (r"\1", "1", False),  # invalid
     ],
 )
-def test_grep(pattern: str, line: str, found: bool) -> None:
+def test_grep_matches_basic_regular_expressions(pattern: str, line: str, found: bool) -> None:
     assert grep(pattern)(line) is found
 
 
-def test_unquoted_words_after_the_first_are_names_of_missing_files() -> None:
+def test_unquoted_grep_treats_extra_words_as_missing_files() -> None:
     assert grep_unquoted("a")("a")
     assert grep_unquoted(" a\n")("a")
     assert not grep_unquoted("a b")("a b")

@@ -79,13 +79,13 @@ patterns = st.text("aab.*[]^$\\(){}|+?15w:", max_size=5).filter(lambda text: tex
 @example("^^a", ["^a", "a"])
 @example("\\(a\\)\\1", ["aa", "ab", "a1"])
 @example("\\{2", ["{2", "aa"])
-def test_grep(pattern: str, lines: list[str]) -> None:
+def test_grep_agrees_with_gnu_grep(pattern: str, lines: list[str]) -> None:
     assert join_lines(texts(pattern, lines)) == bash('grep "$1"', pattern, text=join_lines(lines))
 
 
 @processes
 @given(st.sampled_from(["a", "b.", "-1.0.0.0:0", "", "a b", "\xa0"]), plain_lines)
-def test_inverted_grep(words: str, lines: list[str]) -> None:
+def test_inverted_grep_agrees_with_gnu_grep(words: str, lines: list[str]) -> None:
     kept = [line for line in lines if grep_unquoted_inverted(words)(line)]
     assert join_lines(kept) == bash("grep -v $1", words, text=join_lines(lines))
 
@@ -102,7 +102,9 @@ log_bytes = st.lists(
 @example(b"s\n" + b"x" * 98_301 + b"\n\0s\n")
 @example(b"s\n" + b"x" * 98_302 + b"\n\0s\n")
 @example(b"s\n" + b"x" * 98_302 + b"\ns\0s")
-def test_grep_of_a_file_with_anything_in_it(tmp_path: Path, content: bytes) -> None:
+def test_grep_of_a_file_with_arbitrary_bytes_agrees_with_gnu_grep(
+    tmp_path: Path, content: bytes
+) -> None:
     (tmp_path / "dbg.log").write_bytes(content)
     lines = before_binary_data(read_log(content.decode(errors="surrogateescape")))
     found = [line.text for line in grep_file(containing("s"), lines)]
@@ -111,7 +113,7 @@ def test_grep_of_a_file_with_anything_in_it(tmp_path: Path, content: bytes) -> N
 
 @processes
 @given(logs)
-def test_cut_and_tr(lines: list[str]) -> None:
+def test_cut_and_tr_agree_with_the_unix_tools(lines: list[str]) -> None:
     fields = [without_brackets(cut(line, 3)) for line in lines]
     script = """cut -d" " -f3 | tr -s ']' ' ' | tr -s '[' ' '"""
     assert join_lines(fields) == bash(script, text=join_lines(lines))
@@ -124,7 +126,7 @@ def test_cut_and_tr(lines: list[str]) -> None:
 @example(["a", "b\\"])
 @example(["a\\", "b"])
 @example(["\\\\", "\\ a "])
-def test_the_read_loop(lines: list[str]) -> None:
+def test_read_loop_agrees_with_bash(lines: list[str]) -> None:
     read = [text for _, text in read_lines(read_log(join_lines(lines)))]
     script = 'text=$(cat); while read line; do printf "%s\\n" "$line"; done <<<"$text"'
     assert join_lines(read) == bash(script, text=join_lines(lines))
@@ -132,7 +134,7 @@ def test_the_read_loop(lines: list[str]) -> None:
 
 @processes
 @given(st.text("0159+- \t\rx", max_size=6) | st.integers(0, 2**65).map(str))
-def test_numbers(text: str) -> None:
+def test_number_parsing_agrees_with_bash(text: str) -> None:
     answer = bash('[ "$1" -ge 5 ] 2>/dev/null; echo $?', text).strip()
     seen = number(text)
     assert answer == ("2" if seen is None else str(int(seen < 5)))
@@ -140,13 +142,13 @@ def test_numbers(text: str) -> None:
 
 @processes
 @given(odd_texts)
-def test_words(text: str) -> None:
+def test_word_splitting_agrees_with_bash(text: str) -> None:
     words = bash('set -f; for word in $1; do printf "%s\\n" "$word"; done', text)
     assert join_lines(split_words(text)) == words
 
 
 @pytest.mark.parametrize("form", ["[[:{}:]]", "[^_[:{}:]]", "[[:{}:]-]", "[:{}:]"])
-def test_classes_of_characters(form: str) -> None:
+def test_character_classes_agree_with_gnu_grep(form: str) -> None:
     lines = [chr(code) for code in range(1, 128) if code != ord("\n")]
     names = "alnum alpha blank cntrl digit graph lower print punct space upper xdigit unknown"
     for pattern in map(form.format, names.split()):

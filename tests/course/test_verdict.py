@@ -20,7 +20,7 @@ class KeepsNothing(rs.Node):
         self.reply(client, [])
 
 
-def test_a_group_without_keys_passes_by_its_member_lists_and_names_what_is_not_checked():
+def test_run_without_keys_passes_and_lists_the_unchecked_properties():
     report = grade_seed([rs.load("MAX_NNB: 4\nTICKS: 90\nAT 30 FAIL 2\n")], 1)
     assert verdict_of([report]) == "passed"
     assert any(name.endswith(".durability") for name in report.unchecked)
@@ -52,7 +52,7 @@ def test_a_node_whose_answers_were_never_checked_does_not_pass(timeline, verdict
         (KeepsNothing, "AT 20 BROADCAST 7\nAT 21 READ", {"code", "consistency", "progress"}, 1),
     ],
 )
-def test_junit_skips_what_is_not_checked_and_fails_if_that_is_too_much(
+def test_junit_skips_unchecked_properties_and_fails_an_undecided_run(
     node, timeline, skipped, failures
 ):
     scenario = rs.load(f"MAX_NNB: 3\nTICKS: 40\n{timeline}\n", **({"node": node} if node else {}))
