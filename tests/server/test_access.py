@@ -38,9 +38,10 @@ def ids(client: FlaskClient, who: dict[str, str], path: str = "/api/runs") -> se
     return {run["id"] for run in client.get(path, headers=who).json}
 
 
-def test_without_token_or_ownership_only_these_commands_change_something() -> None:
+def test_only_the_listed_commands_change_state_without_a_token_or_ownership() -> None:
     commands = [*(route.command for route in ROUTES if route.method != "GET"), *EVENTS.values()]
-    assert {one.function.__name__ for one in commands if one.open_to in ("guests", "anyone")} == {
+    unrestricted = [command for command in commands if command.open_to in ("guests", "anyone")]
+    assert {command.function.__name__ for command in unrestricted} == {
         "start", "branch", "check_conf", "play_lesson", "grade_logs", "start_hunt", "cancel_hunt",
         "grade_programs", "cancel_program_grading",
         "run_experiment", "vote", "watch", "unwatch", "seek", "follow_files", "edit_lesson",
@@ -49,7 +50,9 @@ def test_without_token_or_ownership_only_these_commands_change_something() -> No
 
 
 @pytest.mark.slow
-def test_a_run_obeys_its_guest_and_the_token_also_after_a_restart(tmp_path: Path) -> None:
+def test_only_the_owner_and_the_token_holder_control_a_run_even_after_a_restart(
+    tmp_path: Path,
+) -> None:
     with application(Config(tmp_path, token="secret")) as client:
         run, of_staff = start(client, GUEST)["id"], start(client, STAFF)["id"]
     with application(Config(tmp_path, token="secret")) as client:
@@ -62,7 +65,7 @@ def test_a_run_obeys_its_guest_and_the_token_also_after_a_restart(tmp_path: Path
 
 
 @pytest.mark.slow
-def test_a_branch_belongs_to_who_made_it_and_others_see_it_only_by_its_link(
+def test_branch_belongs_to_its_creator_and_others_see_it_only_by_its_link(
     client: FlaskClient,
 ) -> None:
     root = start(client, STAFF)["id"]
@@ -91,7 +94,7 @@ def test_logs_of_guests_never_displace_those_of_staff(client: FlaskClient) -> No
 
 
 @pytest.mark.slow
-def test_a_guest_has_a_log_graded_and_deletes_it(client: FlaskClient) -> None:
+def test_guest_can_upload_a_log_for_grading_and_delete_the_grading(client: FlaskClient) -> None:
     log = client.get(f"/api/runs/{start(client, GUEST)['id']}/dbg.log").data
     form = {"log": (BytesIO(log), "singlefailure.log")}
     grading = client.post("/api/grade-log", data=form, headers=GUEST).location
@@ -99,7 +102,7 @@ def test_a_guest_has_a_log_graded_and_deletes_it(client: FlaskClient) -> None:
 
 
 @pytest.mark.slow
-def test_guests_execute_no_node_and_save_nothing_for_all(client: FlaskClient) -> None:
+def test_guests_cannot_run_nodes_or_save_shared_data(client: FlaskClient) -> None:
     for path, body in {
         "runs": {"text": NODE},
         f"runs/{start(client, STAFF, NODE)['id']}/branches": {"tick": 0},
@@ -114,7 +117,7 @@ def test_guests_execute_no_node_and_save_nothing_for_all(client: FlaskClient) ->
 
 
 @pytest.mark.slow
-def test_a_short_key_or_a_wrong_token_makes_no_guest(client: FlaskClient) -> None:
+def test_short_guest_key_or_wrong_token_is_unauthorized(client: FlaskClient) -> None:
     for who in {"Ringscope-Guest": "me"}, GUEST | {"Authorization": "Bearer wrong"}:
         assert start(client, who)["status"] == 401
 

@@ -12,12 +12,12 @@ def test_the_detail_of_a_problem_is_a_sentence() -> None:
     assert sentence("read.conf: is empty") == "read.conf: is empty.", "a file name keeps its case"
 
 
-def test_programs_tell_problems_apart_by_their_type() -> None:
+def test_problem_kind_is_part_of_the_type_urn() -> None:
     problem = not_found("there is no run 'a'", "unknown-run").problem
     assert problem.type == "urn:problem-type:ringscope:unknown-run"
 
 
-def test_each_kind_of_problem_occurs() -> None:
+def test_every_problem_kind_is_used_in_the_server_code() -> None:
     server = Path(problems.__file__).parent
     text = "".join(path.read_text("utf-8").split("_TYPE =")[-1] for path in server.glob("**/*.py"))
     assert [kind for kind in get_args(ProblemKind) if f'"{kind}"' not in text] == []

@@ -38,12 +38,12 @@ def of(kind):
 
 
 def applied(run, line):
-    return [one for one in run.of(e.ActionApplied) if str(one.action) == line]
+    return [event for event in run.of(e.ActionApplied) if str(event.action) == line]
 
 
 def were_done(fact, run, lines):
     """Exactly the injected ones among some lines are told as deeds, each with its tick."""
-    injected = {str(one): one.tick for one in run.inputs.actions}
+    injected = {str(action): action.tick for action in run.inputs.actions}
     assert {*fact.deeds} == {*lines} & {*injected}
     assert all(told.endswith(f" at tick {injected[line]}") for line, told in fact.deeds.items())
 
@@ -69,7 +69,7 @@ def fate_of(message):
 def have_fates(fates, run, refs):
     if len(refs) < 50:
         # A message that is still in flight may be held back later, by a peer without a turn.
-        seen = Counter(one.lost or "late" for one in refs)
+        seen = Counter(message.lost or "late" for message in refs)
         told = Counter()
         for fate, count in fates.counts.items():
             told[fate if fate in ("lost", "cut off") else "late"] += count
@@ -83,15 +83,15 @@ def arrived(run, peer, tick, **fields):
 
 def replies(run, peer, transaction, first=0, last=NEVER):
     sent = run.sent(source=peer, transaction=transaction, kind="reply")
-    return [one for one in sent if first <= one.tick <= last]
+    return [message for message in sent if first <= message.tick <= last]
 
 
 def stored_by(run, transaction, last):
     written = run.of(e.CopyStored, key=run.started[transaction].key)
     return {
-        one.peer
-        for one in written
-        if one.version[1] == transaction and one.tick <= last and one.cause == "write"
+        event.peer
+        for event in written
+        if event.version[1] == transaction and event.tick <= last and event.cause == "write"
     }
 
 
@@ -104,13 +104,13 @@ def value_of(copies, peer):
 
 @of(incidents.FaultActive)
 def _(fact, run, refs=()):
-    assert fact.line in [str(one.fault) for one in run.of(e.FaultBegan, tick=fact.tick)]
+    assert fact.line in [str(event.fault) for event in run.of(e.FaultBegan, tick=fact.tick)]
 
 
 @of(incidents.FaultOver)
 def _(fact, run, refs=()):
     check(fact.fault, run)
-    assert fact.fault.line in [str(one.fault) for one in run.of(e.FaultEnded, tick=fact.tick)]
+    assert fact.fault.line in [str(event.fault) for event in run.of(e.FaultEnded, tick=fact.tick)]
 
 
 @of(incidents.PeersChanged)
@@ -122,10 +122,13 @@ def _(fact, run, refs=()):
     for peer in fact.peers:
         found = run.of(LIVES[fact.change], tick=fact.tick, peer=peer)
         assert found
-        assert not fact.lost_disk or not all(one.keeps_store for one in found)
+        assert not fact.lost_disk or not all(event.keeps_store for event in found)
         if fact.change == "returned":
             assert (
-                len([one for one in run.of(e.PeerStarted, peer=peer) if one.tick <= fact.tick]) > 1
+                len(
+                    [event for event in run.of(e.PeerStarted, peer=peer) if event.tick <= fact.tick]
+                )
+                > 1
             )
         if fact.error:
             [error] = run.of(e.NodeFailed, tick=fact.tick, peer=peer, handler=fact.handler)
@@ -139,9 +142,11 @@ def _(fact, run, refs=()):
 
 @of(incidents.NoFaultYet)
 def _(fact, run, refs=()):
-    own = {one.peer for one in run.of(e.NodeFailed, tick=fact.tick)}
-    for one in (*run.of(e.FaultBegan), *run.of(e.PeerFailed), *run.of(e.PeerLeaving)):
-        assert one.tick > fact.tick or (one.tick == fact.tick and getattr(one, "peer", 0) in own)
+    own = {event.peer for event in run.of(e.NodeFailed, tick=fact.tick)}
+    for event in (*run.of(e.FaultBegan), *run.of(e.PeerFailed), *run.of(e.PeerLeaving)):
+        assert event.tick > fact.tick or (
+            event.tick == fact.tick and getattr(event, "peer", 0) in own
+        )
 
 
 @of(incidents.IncidentOrigin)
@@ -189,7 +194,7 @@ def _(fact, run, refs=()):
 @of(other.ViolatedAnyway)
 def _(fact, run, refs=()):
     without = run.other(tuple(fact.lines))
-    last = [one for one in without.verdicts if one.name == fact.name][-1]
+    last = [verdict for verdict in without.verdicts if verdict.name == fact.name][-1]
     assert without.violation(fact.name) or last.standing != "holds"
 
 
@@ -258,7 +263,7 @@ def _(fact, run, refs=()):
     began = run.started[fact.transaction].tick
     for line in fact.lines:
         assert applied(run, line)[0].tick <= fact.tick
-        ends = [one.tick for one in run.of(e.FaultEnded) if str(one.fault) == line]
+        ends = [event.tick for event in run.of(e.FaultEnded) if str(event.fault) == line]
         crashes = re.search("FLAP|CHURN", line)  # whose last victim may stay down
         assert crashes or not ends or max(ends) > began
 
@@ -267,8 +272,8 @@ def _(fact, run, refs=()):
 def _(fact, run, refs=()):
     for line in fact.lines:
         assert applied(run, line)[0].tick <= fact.tick
-        if line in [str(one.fault) for one in run.of(e.FaultBegan)]:
-            assert [one for one in run.of(e.FaultEnded) if str(one.fault) == line]
+        if line in [str(event.fault) for event in run.of(e.FaultBegan)]:
+            assert [event for event in run.of(e.FaultEnded) if str(event.fault) == line]
 
 
 # --- clients and copies ---------------------------------------------------------------------------
@@ -276,16 +281,16 @@ def _(fact, run, refs=()):
 
 @of(clients.ClientAsked)
 def _(fact, run, refs=()):
-    one = run.started[fact.transaction]
-    assert (one.tick, one.kind, one.key, one.request) == (
+    started = run.started[fact.transaction]
+    assert (started.tick, started.kind, started.key, started.request) == (
         fact.tick,
         fact.operation,
         fact.key,
         fact.request,
     )
-    assert [*fact.peers] == [one.coordinator]
+    assert [*fact.peers] == [started.coordinator]
     if fact.round:
-        assert ([*one.replicas], one.quorum) == ([*fact.replicas], fact.quorum)
+        assert ([*started.replicas], started.quorum) == ([*fact.replicas], fact.quorum)
 
 
 @of(clients.ClientGot)
@@ -301,13 +306,13 @@ def _(fact, run, refs=()):
     assert shows(fact.got, run.ended[fact.transaction])
     # An operation beside it could have explained the result, until that one ended.
     key = run.started[fact.transaction].key
-    beside = [n for n, one in run.started.items() if one.key == key and one.tick <= fact.tick]
+    beside = [n for n, event in run.started.items() if event.key == key and event.tick <= fact.tick]
     assert run.violation("consistency").tick - 1 <= max(
         run.ended[number].tick for number in beside if number in run.ended
     )
-    assert all(run.started[one].key == key for one in fact.others)
+    assert all(run.started[number].key == key for number in fact.others)
     began, ends = run.started[fact.transaction].tick, map(run.ended.get, fact.others)
-    confirmed = {one.kind for one in ends if one and one.outcome == "success" and one.tick < began}
+    confirmed = {end.kind for end in ends if end and end.outcome == "success" and end.tick < began}
     assert fact.after in {"", *confirmed}
 
 
@@ -320,7 +325,7 @@ def _(fact, run, refs=()):
 @of(clients.NeverWritten)
 def _(fact, run, refs=()):
     stored = run.of(e.CopyStored, key=fact.key)
-    assert not [one for one in stored if one.tick <= fact.tick and one.value is not None]
+    assert not [event for event in stored if event.tick <= fact.tick and event.value is not None]
 
 
 @of(clients.KeyInTheWay)
@@ -343,8 +348,8 @@ def _(fact, run, refs=()):
     started = run.started[fact.transaction]
     copies = run.copies(fact.key, fact.tick - 1)
     crashed = run.of(e.PeerFailed, tick=fact.tick)
-    gone = {one.peer for one in crashed if run.events.index(one) < run.events.index(started)}
-    held = {peer: one.value for peer, one in copies.items() if one.value is not None}
+    gone = {event.peer for event in crashed if run.events.index(event) < run.events.index(started)}
+    held = {peer: copy.value for peer, copy in copies.items() if copy.value is not None}
     told = {peer: value for value, peers in fact.holders.items() for peer in peers}
     assert told == {peer: value for peer, value in held.items() if peer not in gone}
 
@@ -357,25 +362,27 @@ def _(fact, run, refs=()):
 
 @of(clients.CopiesNow)
 def _(fact, run, refs=()):
-    stored = [one for one in run.of(e.CopyStored, key=fact.key) if one.tick <= fact.tick]
-    newest = max(stored, key=lambda one: one.version)
+    stored = [event for event in run.of(e.CopyStored, key=fact.key) if event.tick <= fact.tick]
+    newest = max(stored, key=lambda event: event.version)
     copies = run.copies(fact.key, fact.tick)
     assert fact.value == newest.value
-    assert {*fact.peers} == {peer for peer, one in copies.items() if one.version == newest.version}
+    assert {*fact.peers} == {
+        peer for peer, copy in copies.items() if copy.version == newest.version
+    }
     assert all(run.is_up(peer, fact.tick) and peer not in fact.peers for peer in fact.lacking)
 
 
 @of(clients.NoCopySent)
 def _(fact, run, refs=()):
-    for one in run.messages.values():
-        is_there = one.target in fact.peers and fact.since <= one.tick <= fact.tick
-        assert not (is_there and fact.key in one.keys)
+    for message in run.messages.values():
+        is_there = message.target in fact.peers and fact.since <= message.tick <= fact.tick
+        assert not (is_there and fact.key in message.keys)
 
 
 @of(clients.CopiesRestored)
 def _(fact, run, refs=()):
     stored = run.of(e.CopyStored, cause="stabilisation")
-    found = [one.peer for one in stored if fact.tick <= one.tick <= fact.until]
+    found = [event.peer for event in stored if fact.tick <= event.tick <= fact.until]
     assert (len(found), {*found}) == (fact.count, {*fact.peers})
 
 
@@ -386,7 +393,7 @@ def _(fact, run, refs=()):
 def _(fact, run, refs=()):
     sent = run.sent(tick=fact.tick, source=fact.peers[0], transaction=fact.transaction)
     kind = run.started[fact.transaction].kind if fact.round == "query" else "write"
-    assert {one.target for one in sent if one.kind == kind} & {*fact.replicas}
+    assert {message.target for message in sent if message.kind == kind} & {*fact.replicas}
 
 
 @of(store.ReplicasReplied)
@@ -397,7 +404,7 @@ def _(fact, run, refs=()):
             held = [run.copies(fact.key, fact.tick - back).get(peer) for back in (0, 1)]
             held += run.of(e.CopyStored, tick=fact.tick, peer=peer, key=fact.key)
             wanted = fact.has_copy, fact.value
-            assert wanted in [(one is not None, one and one.value) for one in held]
+            assert wanted in [(copy is not None, copy and copy.value) for copy in held]
 
 
 @of(store.ReplicasDown)
@@ -407,16 +414,16 @@ def _(fact, run, refs=()):
     for peer in fact.replicas:
         assert run.sent(source=fact.peers[0], target=peer, transaction=fact.transaction)
         stops = [*run.of(e.PeerFailed, peer=peer), *run.of(e.PeerLeft, peer=peer)]
-        is_later = fact.went_later and any(began < one.tick <= last for one in stops)
+        is_later = fact.went_later and any(began < event.tick <= last for event in stops)
         assert is_later or run.may_be_down(peer, began)
 
 
 @of(store.RoundHindered)
 def _(fact, run, refs=()):
     have_fates(fact.fates, run, refs)
-    ends = {one.source if fact.what == "reply" else one.target for one in refs}
+    ends = {message.source if fact.what == "reply" else message.target for message in refs}
     assert ends == {*fact.replicas} or len(refs) == 50
-    assert all((one.kind == "reply") == (fact.what == "reply") for one in refs)
+    assert all((message.kind == "reply") == (fact.what == "reply") for message in refs)
 
 
 @of(store.ReplicasSilent)
@@ -425,12 +432,14 @@ def _(fact, run, refs=()):
         requests = [
             m for m in run.sent(target=peer, transaction=fact.transaction) if m.kind != "reply"
         ]
-        arrivals = Counter(one.arrival for one in requests if one.arrival < NEVER)
-        sent = Counter(one.tick for one in replies(run, peer, fact.transaction) if not one.is_copy)
+        arrivals = Counter(message.arrival for message in requests if message.arrival < NEVER)
+        sent = Counter(
+            message.tick for message in replies(run, peer, fact.transaction) if not message.is_copy
+        )
         assert arrivals - sent
         assert not fact.at_first or sent
-    writers = [one.writer for one in fact.reasons if one.writer]
-    assert all(run.started[one].key == run.started[fact.transaction].key for one in writers)
+    writers = [reason.writer for reason in fact.reasons if reason.writer]
+    assert all(run.started[writer].key == run.started[fact.transaction].key for writer in writers)
 
 
 @of(store.RepliesUseless)
@@ -447,7 +456,11 @@ def _(fact, run, refs=()):
         assert fact.transaction not in run.ended or run.ended[fact.transaction].tick > fact.tick
     for peer in fact.replied:
         assert peer in fact.peers
-        assert [one for one in replies(run, peer, fact.transaction) if one.arrival <= fact.tick]
+        assert [
+            message
+            for message in replies(run, peer, fact.transaction)
+            if message.arrival <= fact.tick
+        ]
     if fact.outcome == "success":
         assert len(fact.replied) >= fact.same
     if fact.outcome == "success" and len(fact.replied) < fact.quorum:
@@ -487,13 +500,15 @@ def _(fact, run, refs=()):
         assert not stored_by(run, fact.transaction, NEVER)
     if fact.state in ("stored", "replaced"):
         copies = run.copies(run.started[fact.transaction].key, fact.tick).values()
-        assert any(one.version[1] == fact.transaction for one in copies) or fact.state == "replaced"
+        assert (
+            any(copy.version[1] == fact.transaction for copy in copies) or fact.state == "replaced"
+        )
 
 
 @of(store.ReplicasEmpty)
 def _(fact, run, refs=()):
     copies = run.copies(fact.key, fact.tick - 1)
-    assert {*fact.holders} == {peer for peer, one in copies.items() if one.value is not None}
+    assert {*fact.holders} == {peer for peer, copy in copies.items() if copy.value is not None}
     for peer in fact.peers:
         assert fact.started is None or run.of(e.PeerStarted, peer=peer, tick=fact.started)
         assert peer not in copies or peer not in run.copies(fact.key, fact.tick)
@@ -516,7 +531,7 @@ def _(fact, run, refs=()):
     assert not {*fact.peers} & stored_by(run, fact.transaction, fact.until - 1)
     for peer in fact.peers:
         sent = run.sent(kind="write", transaction=fact.transaction, target=peer)
-        arrivals = [one.arrival for one in sent if one.arrival <= fact.until]
+        arrivals = [message.arrival for message in sent if message.arrival <= fact.until]
         if fact.why == "network":
             assert sent
         elif fact.why in ("down", "ignored"):
@@ -542,10 +557,12 @@ def _(fact, run, refs=()):
     for peer in fact.holders:
         assert not run.lists(coordinator, peer, fact.tick)
         stored = run.of(e.CopyStored, peer=peer, key=fact.key)
-        last = [one for one in stored if one.tick <= fact.tick][-1]
+        last = [event for event in stored if event.tick <= fact.tick][-1]
         assert last.value == fact.value
     copy = last.version, last.value
-    assert all(p in fact.holders for p, one in held.items() if (one.version, one.value) == copy)
+    assert all(
+        p in fact.holders for p, event in held.items() if (event.version, event.value) == copy
+    )
 
 
 @of(store.CopyObtained)
@@ -585,7 +602,7 @@ def _(fact, run, refs=()):
 @of(membership.LastHeartbeat)
 def _(fact, run, refs=()):
     if refs:
-        assert [one.source for one in refs][1:] == [*fact.via]
+        assert [message.source for message in refs][1:] == [*fact.via]
         assert (refs[-1].target, refs[-1].arrival <= fact.tick) == (fact.peers[0], True)
 
 
@@ -593,7 +610,7 @@ def _(fact, run, refs=()):
 def _(fact, run, refs=()):
     if fact.fates:
         have_fates(fact.fates, run, refs)
-    assert fact.why != "hindered" or {one.target for one in refs} == {fact.observer}
+    assert fact.why != "hindered" or {message.target for message in refs} == {fact.observer}
     assert fact.why != "chance" or fact.fanout == run.scenario.fanout
 
 
@@ -632,22 +649,22 @@ def _(fact, run, refs=()):
 def _(fact, run, refs=()):
     assert not fact.sender or arrived(run, *fact.peers, fact.tick, source=fact.sender)
     if fact.entry:
-        calls = [one for one in run.calls[fact.peers[0]] if one.tick == fact.tick]
-        assert fact.entry in [describe(one.after["members"].get(fact.member)) for one in calls]
+        calls = [call for call in run.calls[fact.peers[0]] if call.tick == fact.tick]
+        assert fact.entry in [describe(call.after["members"].get(fact.member)) for call in calls]
 
 
 @of(membership.NoNews)
 def _(fact, run, refs=()):
-    for one in run.sent(source=fact.member, target=fact.peers[0]):
-        is_there = fact.tick <= one.arrival < fact.until
-        assert not is_there or run.may_be_down(fact.peers[0], one.arrival)
+    for message in run.sent(source=fact.member, target=fact.peers[0]):
+        is_there = fact.tick <= message.arrival < fact.until
+        assert not is_there or run.may_be_down(fact.peers[0], message.arrival)
 
 
 @of(membership.ListChanged)
 def _(fact, run, refs=()):
     ticks = run.ticks_of(LISTS["added" if fact.is_added else "removed"], *fact.peers, fact.member)
     assert fact.tick in ticks
-    assert not fact.again or len([one for one in ticks if one <= fact.tick]) > 1
+    assert not fact.again or len([tick for tick in ticks if tick <= fact.tick]) > 1
 
 
 @of(membership.ListSeen)
@@ -674,8 +691,8 @@ def _(fact, run, refs=()):
     ticks = [
         [t for m in fact.members for t in run.ticks_of(LISTS[fact.how], p, m)] for p in fact.peers
     ]
-    assert all(any(fact.tick <= one <= fact.until for one in some) for some in ticks)
-    assert {fact.tick, fact.until} <= {one for some in ticks for one in some}
+    assert all(any(fact.tick <= tick <= fact.until for tick in some) for some in ticks)
+    assert {fact.tick, fact.until} <= {tick for some in ticks for tick in some}
 
 
 # --- messages -------------------------------------------------------------------------------------
@@ -683,22 +700,22 @@ def _(fact, run, refs=()):
 
 @of(messages.MessageCarried)
 def _(fact, run, refs=()):
-    one = run.messages[fact.message]
-    assert (one.tick, one.source, one.target) == (fact.tick, *fact.peers, fact.target)
-    assert (one.kind, one.transaction) == (fact.name, fact.transaction)
-    assert not (one.keys and fact.keys) or [*one.keys] == [*fact.keys]
+    message = run.messages[fact.message]
+    assert (message.tick, message.source, message.target) == (fact.tick, *fact.peers, fact.target)
+    assert (message.kind, message.transaction) == (fact.name, fact.transaction)
+    assert not (message.keys and fact.keys) or [*message.keys] == [*fact.keys]
 
 
 @of(messages.MessageMoved)
 def _(fact, run, refs=()):
-    one = run.messages[fact.message]
+    message = run.messages[fact.message]
     if fact.stage == "sent":
-        assert (one.tick, one.source) == (fact.tick, *fact.peers)
+        assert (message.tick, message.source) == (fact.tick, *fact.peers)
     elif fact.stage in ("missing", "in-flight"):
-        assert one.arrival >= run.scenario.ticks
+        assert message.arrival >= run.scenario.ticks
     else:
-        assert one.arrival == fact.tick
-        assert fact.stage != "too-early" or not run.is_up(one.target, fact.tick - 1)
+        assert message.arrival == fact.tick
+        assert fact.stage != "too-early" or not run.is_up(message.target, fact.tick - 1)
 
 
 @of(messages.MessageHindered)
@@ -711,21 +728,25 @@ def _(fact, run, refs=()):
 @of(messages.TargetDown)
 def _(fact, run, refs=()):
     check(fact.down, run)
-    one = run.messages[fact.message]
-    assert [*fact.down.peers] == [one.target]
-    assert one.arrival == NEVER if fact.was_waiting else run.may_be_down(one.target, one.arrival)
+    message = run.messages[fact.message]
+    assert [*fact.down.peers] == [message.target]
+    assert (
+        message.arrival == NEVER
+        if fact.was_waiting
+        else run.may_be_down(message.target, message.arrival)
+    )
 
 
 @of(messages.TargetReacted)
 def _(fact, run, refs=()):
-    one = run.messages[fact.message]
-    assert (one.arrival, one.target) == (fact.tick, *fact.peers)
-    sent = {(m.kind, m.target) for m in run.sent(tick=fact.tick, source=one.target)}
+    message = run.messages[fact.message]
+    assert (message.arrival, message.target) == (fact.tick, *fact.peers)
+    sent = {(m.kind, m.target) for m in run.sent(tick=fact.tick, source=message.target)}
     due = {
-        "handed-over": ("hand-over", one.source),
-        "later-term": ("term", one.source),
+        "handed-over": ("hand-over", message.source),
+        "later-term": ("term", message.source),
         "passed-on": ("relay", fact.other),
-        "replied": ("leave-reply", one.source),
+        "replied": ("leave-reply", message.source),
     }
     assert fact.how not in due or due[fact.how] in sent
     assert fact.how != "lists-differ" or due["handed-over"] not in sent
@@ -748,18 +769,18 @@ def _(fact, run, refs=()):
 def _(fact, run, refs=()):
     assert len(refs) == min(50, fact.count)
     assert all(applied(run, line) for line in fact.lines)
-    for one in refs:
-        assert (one.source in fact.sources, one.target in fact.peers) == (True, True)
-        assert one.kind in fact.names
+    for message in refs:
+        assert (message.source in fact.sources, message.target in fact.peers) == (True, True)
+        assert message.kind in fact.names
         if fact.fate == "down":
-            assert run.may_be_down(one.target, one.arrival) or not run.is_up(
-                one.target, one.arrival - 1
+            assert run.may_be_down(message.target, message.arrival) or not run.is_up(
+                message.target, message.arrival - 1
             )
         elif fact.fate == "received, but not handled":
-            assert one.arrival <= fact.until
+            assert message.arrival <= fact.until
         else:
-            assert one.arrival > fact.until
-            assert (one.lost or "late") == (
+            assert message.arrival > fact.until
+            assert (message.lost or "late") == (
                 fact.fate if fact.fate in ("lost", "cut off") else "late"
             )
 
@@ -782,7 +803,7 @@ def value_at(variables, place):
             elif key.endswith(":"):
                 value = value[int(key[:-1]) :]
             else:
-                value = {describe(one): value[one] for one in value}[key]
+                value = {describe(entry): value[entry] for entry in value}[key]
     except (KeyError, AttributeError, TypeError):
         return ABSENT
     return value
@@ -794,12 +815,14 @@ def is_shown(value, text):
 
 def contains(value, text):
     """Whether the first of the elements that a text lists is in a container."""
-    texts = [] if value is ABSENT else [describe(one) for one in value]
-    return any(text.startswith(one) or one.startswith(text.removesuffix("…")) for one in texts)
+    texts = [] if value is ABSENT else [describe(element) for element in value]
+    return any(
+        text.startswith(shown) or shown.startswith(text.removesuffix("…")) for shown in texts
+    )
 
 
 def made(change, before, after):
-    old, new = (value_at(one, change.name + change.entry) for one in (before, after))
+    old, new = (value_at(state, change.name + change.entry) for state in (before, after))
     if change.how == "set":
         return is_shown(new, change.new) and not (change.name.startswith("disk[") and old == new)
     if change.how == "deleted":
@@ -815,15 +838,17 @@ def made(change, before, after):
 def was_called(trigger, run, peer, tick):
     if trigger.sender:
         found = arrived(run, peer, tick, source=trigger.sender)
-        found = [one for one in found if trigger.message.startswith(one.kind)]
-        assert [one for one in found if trigger.sent in (None, one.tick)]
+        found = [message for message in found if trigger.message.startswith(message.kind)]
+        assert [message for message in found if trigger.sent in (None, message.tick)]
         if trigger.is_copy:
             same = [m for m in run.messages.values() if m.original in {o.original for o in found}]
-            assert len([one for one in same if one.arrival <= tick]) > 1
+            assert len([message for message in same if message.arrival <= tick]) > 1
     if trigger.is_restart:
-        assert len([one for one in run.of(e.PeerStarted, peer=peer) if one.tick <= tick]) > 1
+        assert len([event for event in run.of(e.PeerStarted, peer=peer) if event.tick <= tick]) > 1
     if run.calls:
-        assert [one for one in run.calls[peer] if (one.tick, one.name) == (tick, trigger.handler)]
+        assert [
+            call for call in run.calls[peer] if (call.tick, call.name) == (tick, trigger.handler)
+        ]
 
 
 @of(code.HandlerRan)
@@ -832,23 +857,25 @@ def _(fact, run, refs=()):
         was_called(fact.trigger, run, peer, fact.tick)
         for sending in fact.sendings:
             sent = run.sent(tick=fact.tick, source=peer, kind=sending.name)
-            assert {*sending.targets} <= {one.target for one in sent}
-        for one in fact.answers:
-            has_ended(run, one.transaction, fact.tick, one.outcome)
-            assert shows(one.got, run.ended[one.transaction])
-            assert one.logged == run.ended[one.transaction].logged
+            assert {*sending.targets} <= {message.target for message in sent}
+        for answer in fact.answers:
+            has_ended(run, answer.transaction, fact.tick, answer.outcome)
+            assert shows(answer.got, run.ended[answer.transaction])
+            assert answer.logged == run.ended[answer.transaction].logged
         assert not fact.error or run.of(e.NodeFailed, tick=fact.tick, peer=peer)
         variables = []
-        for one in fact.changes:
-            if one.how == "stored":
-                assert run.of(e.CopyStored, tick=fact.tick, peer=peer, key=one.entry, value=one.new)
-            elif one.how == "dropped":
+        for change in fact.changes:
+            if change.how == "stored":
+                assert run.of(
+                    e.CopyStored, tick=fact.tick, peer=peer, key=change.entry, value=change.new
+                )
+            elif change.how == "dropped":
                 gone = (*run.of(e.CopyDropped), *run.of(e.CopyStored, value=None))
-                assert (fact.tick, peer, one.entry) in [(o.tick, o.peer, o.key) for o in gone]
+                assert (fact.tick, peer, change.entry) in [(o.tick, o.peer, o.key) for o in gone]
             elif run.calls:
-                variables.append(one)
+                variables.append(change)
             else:
-                ticks = run.ticks_of(LISTS[one.how], peer, int(one.old or one.new))
+                ticks = run.ticks_of(LISTS[change.how], peer, int(change.old or change.new))
                 assert fact.tick in ticks
         if run.calls:
             assert any(
@@ -856,8 +883,8 @@ def _(fact, run, refs=()):
             )
     for reason in fact.unusual.reasons if fact.unusual else ():
         named = fact.tick, fact.trigger.handler
-        own = [one for p in fact.peers for one in run.calls[p] if (one.tick, one.name) == named]
-        assert any(is_unusual(reason, fact, run, one) for one in own), reason
+        own = [call for p in fact.peers for call in run.calls[p] if (call.tick, call.name) == named]
+        assert any(is_unusual(reason, fact, run, call) for call in own), reason
 
 
 def is_unusual(reason, fact, run, call):
@@ -866,9 +893,13 @@ def is_unusual(reason, fact, run, call):
         own = value_at(call.before, field)
         return field in call.fields and own is not ABSENT and call.fields[field] < own
     if reason == "lowers":
-        old, new = (value_at(one, fact.unusual.place) for one in (call.before, call.after))
+        old, new = (value_at(state, fact.unusual.place) for state in (call.before, call.after))
         return ABSENT not in (old, new) and new < old
-    lost = [one for one in fact.changes if one.how not in ("set", "added", "appended", "stored")]
+    lost = [
+        change
+        for change in fact.changes
+        if change.how not in ("set", "added", "appended", "stored")
+    ]
     return {
         "restart": trigger.is_restart,
         "forgets": trigger.is_restart and lost,
@@ -882,12 +913,11 @@ def explains(fact, changes, calls, at):
         return False
     before = call.before
     if fact.trigger.is_restart:
-        before = [one for one in calls[:at] if one.tick < call.tick or one.name != "__init__"][
-            -1
-        ].after
+        earlier = [past for past in calls[:at] if past.tick < call.tick or past.name != "__init__"]
+        before = earlier[-1].after
     is_idle = fact.is_complete and not fact.changes
     return (
-        all(made(one, before, call.after) for one in changes)
+        all(made(change, before, call.after) for change in changes)
         and all(is_shown(value_at(before, name), text) for name, text in fact.kept)
         and {*fact.timers} <= {*call.timers}
         and not (is_idle and not fact.trigger.is_restart and as_text(before) != as_text(call.after))
@@ -895,7 +925,7 @@ def explains(fact, changes, calls, at):
 
 
 def as_text(variables):
-    return json.dumps({name: describe(one) for name, one in variables.items()}, sort_keys=True)
+    return json.dumps({name: describe(value) for name, value in variables.items()}, sort_keys=True)
 
 
 @of(code.StepsOmitted)
@@ -936,7 +966,7 @@ def _(fact, run, refs=()):
 @of(code.ReplicasLogged)
 def _(fact, run, refs=()):
     answers = run.of(e.ReplicaAnswered, transaction=fact.transaction)
-    logged = {(one.peer, one.ok) for one in answers if one.tick <= fact.tick}
+    logged = {(answer.peer, answer.ok) for answer in answers if answer.tick <= fact.tick}
     assert {*((p, True) for p in fact.agreed), *((p, False) for p in fact.refused)} <= logged
     assert not {*fact.silent} & {peer for peer, _ in logged}
     copies = run.copies(fact.key, fact.tick)
@@ -946,18 +976,18 @@ def _(fact, run, refs=()):
 @of(code.PeerWaits)
 def _(fact, run, refs=()):
     [peer] = fact.peers
-    calls = [one for one in run.calls[peer] if one.tick <= fact.tick]
+    calls = [call for call in run.calls[peer] if call.tick <= fact.tick]
     assert run.is_up(peer, fact.tick)
     assert {*fact.timers} == calls[-1].waiting
     sent = run.sent(tick=fact.since, source=peer, kind=fact.name)
-    assert {*fact.awaited} <= {one.target for one in sent}
-    assert not {*fact.awaited} & {one.sender for one in calls if one.tick > fact.since}
+    assert {*fact.awaited} <= {message.target for message in sent}
+    assert not {*fact.awaited} & {call.sender for call in calls if call.tick > fact.since}
 
 
 @of(code.ValuesHeld)
 def _(fact, run, refs=()):
     for peer in fact.peers:
-        variables = [one for one in run.calls[peer] if one.tick <= fact.tick][-1].after
+        variables = [call for call in run.calls[peer] if call.tick <= fact.tick][-1].after
         for place, text in fact.values.items():
             element, _, place = place.rpartition(" in ")
             value = value_at(variables, place)
@@ -997,7 +1027,7 @@ def _(fact, run, refs=()):
 @of(verdicts.LogLine)
 def _(fact, run, refs=()):
     assert (fact.number, fact.tick) in [
-        (one.line, one.tick) for c in run.checks.values() for one in c.evidence
+        (evidence.line, evidence.tick) for c in run.checks.values() for evidence in c.evidence
     ]
 
 
@@ -1008,9 +1038,9 @@ def _(fact, run, refs=()):
 
     def answered(played):
         peers = defaultdict(set)
-        for one in played.of(e.ReplicaAnswered):
-            if played.started[one.transaction].kind == fact.operation:
-                peers[one.transaction].add(one.peer)
+        for event in played.of(e.ReplicaAnswered):
+            if played.started[event.transaction].kind == fact.operation:
+                peers[event.transaction].add(event.peer)
         return peers.values()
 
     if fact.how == "count":
@@ -1018,7 +1048,7 @@ def _(fact, run, refs=()):
         assert fact.usual in {*map(len, answered(without))} - {len(fact.peers)}
     if fact.how == "quorum":
         assert any({*fact.peers} <= some for some in answered(run))
-    assert all(one.tick - 1 > fact.tick for one in map(run.violation, fact.properties) if one)
+    assert all(found.tick - 1 > fact.tick for found in map(run.violation, fact.properties) if found)
 
 
 @of(verdicts.DefectFound)

@@ -69,8 +69,10 @@ def results_without(
 ) -> dict[tuple[str, int], Result]:
     """Return what clients saw, by their line and the number of equal lines before it."""
     cluster = cluster_without(text, lines)
-    timeline = [one for one in parse_scenario(text, "test").timeline if str(one) not in lines]
-    asked = [str(one) for one in timeline if isinstance(one, ClientOperation)]
+    timeline = [
+        action for action in parse_scenario(text, "test").timeline if str(action) not in lines
+    ]
+    asked = [str(action) for action in timeline if isinstance(action, ClientOperation)]
     names = ((line, asked[:i].count(line)) for i, line in enumerate(asked))
     name_of, found = {}, {}
     while not cluster.finished:
@@ -92,14 +94,14 @@ def fits_one_copy(results: Collection[Result]) -> bool:
 
     @cache
     def fits(rest: frozenset[Result], value: str | None) -> bool:
-        ends = [one.ended for one in rest if one.is_answered]
-        for one in (one for one in rest if ends and one.started <= min(ends)):
-            is_allowed = (value is None) == (one.kind == "create")
-            if is_allowed == (one.outcome == "failure"):
+        ends = [result.ended for result in rest if result.is_answered]
+        for result in (result for result in rest if ends and result.started <= min(ends)):
+            is_allowed = (value is None) == (result.kind == "create")
+            if is_allowed == (result.outcome == "failure"):
                 continue
-            if is_allowed and one.kind == "read" and one.value != value:
+            if is_allowed and result.kind == "read" and result.value != value:
                 continue
-            if fits(rest - {one}, one.value if is_allowed else value):
+            if fits(rest - {result}, result.value if is_allowed else value):
                 return True
         return not ends
 
@@ -108,11 +110,15 @@ def fits_one_copy(results: Collection[Result]) -> bool:
 
 def is_wrong(result: Result, results: Collection[Result]) -> bool | None:
     """Return whether a result contradicts earlier ones; None: others contradict each other."""
-    known = [one._replace(outcome="") if one.ended > result.ended else one for one in results]
+    known = [
+        other._replace(outcome="") if other.ended > result.ended else other for other in results
+    ]
     if fits_one_copy(known):
         return False
-    earlier = [one for one in known if one.ended < result.ended]
-    others = earlier + [one._replace(outcome="") for one in known if one not in (result, *earlier)]
+    earlier = [other for other in known if other.ended < result.ended]
+    others = earlier + [
+        other._replace(outcome="") for other in known if other not in (result, *earlier)
+    ]
     if fits_one_copy([*others, result._replace(outcome="")]) and not fits_one_copy(
         [*others, result]
     ):
@@ -167,10 +173,14 @@ def judge_operation(
 
     roots = " ".join(step.text for step in told.steps if step.part == "root")
     clients = {*map(int, re.findall(r"operation (\d+) had", roots))}
-    lines = root_lines(told) | {n[0] for n, one in results.items() if one.transaction in clients}
+    lines = root_lines(told) | {
+        n[0] for n, other in results.items() if other.transaction in clients
+    }
     if kind in ("wrong", "timeout", "lost") or root_lines(told):
-        faults = (one for one in parse_scenario(text, "test").timeline if isinstance(one, Fault))
-        others = {str(one) for one in faults if one.tick <= result.ended} - lines
+        faults = (
+            fault for fault in parse_scenario(text, "test").timeline if isinstance(fault, Fault)
+        )
+        others = {str(fault) for fault in faults if fault.tick <= result.ended} - lines
         left_out = (line for line in sorted(others) if f"without {line}" not in repr(told))
         if "or without any of" not in repr(told):  # which does not name them all
             yield Judgement(
@@ -251,10 +261,11 @@ def judge_run(seed: int, rules: int) -> Iterator[Judgement]:
 if __name__ == "__main__":
     answers, rules = map(int, sys.argv[1:])
     tally: Counter[tuple[str, bool]] = Counter()
-    for seed, one in islice(((s, one) for s in count() for one in judge_run(s, rules)), answers):
-        tally[one.kind, one.is_true] += 1
-        if not one.is_true:
-            print(
-                f"{random_scenario(seed, rules)}{one.kind}: {one.told.question} {one.told.answer}\n"
-            )
+    for seed, judged in islice(
+        ((s, judged) for s in count() for judged in judge_run(s, rules)), answers
+    ):
+        tally[judged.kind, judged.is_true] += 1
+        if not judged.is_true:
+            told = judged.told
+            print(f"{random_scenario(seed, rules)}{judged.kind}: {told.question} {told.answer}\n")
     print(sorted(tally.items()))

@@ -30,7 +30,7 @@ class Spy(NodeRunner):
 
     def variables(self):
         node = self.node
-        own = {name: one for name, one in vars(node).items() if not callable(one)}
+        own = {name: value for name, value in vars(node).items() if not callable(value)}
         shared = {"disk": node.disk, "store": dict(dict.items(node.store))}
         return deepcopy(own | shared | {"members": getattr(node, "members", None)})
 
@@ -51,7 +51,7 @@ class Spy(NodeRunner):
         finally:
             sys.settrace(tracer)
             call.after = self.variables()
-            call.waiting = {one.handler.__name__ for one in self.timers}
+            call.waiting = {timer.handler.__name__ for timer in self.timers}
             call.waiting |= {"tick"} if self._tick else set()
             self._calls[self._peer].append(call)
 
@@ -71,8 +71,8 @@ class Played:
         is_itself = not (without or keep or timeout)
         scenario = inputs.scenario.with_(operation_timeout=timeout) if timeout else inputs.scenario
         with closing(Cluster(scenario, seed=inputs.seed, actions=inputs.actions)) as cluster:
-            due = [one for some in cluster._due.values() for one, _ in some]
-            cluster.cancel_actions([one for one in due if str(one) in without])
+            due = [action for some in cluster._due.values() for action, _ in some]
+            cluster.cancel_actions([action for action in due if str(action) in without])
             cluster.replace_actions({a: a.replace(keep=True) for a in due if str(a) in keep})
             cluster.hosting.reports_prints = scenario.capabilities.kind == "program"
             if is_itself and spies and scenario.capabilities.kind == "Python":
@@ -86,13 +86,15 @@ class Played:
             self._by_kind[type(event)].append(event)
         self.defects = ()  # the titles that fit the bugs which were planted in its code
         self.other = cache(partial(Played, inputs))
-        self.started = {one.transaction: one for one in self.of(e.OperationStarted)}
-        self.ended = {one.transaction: one for one in self.of(e.OperationEnded)}
+        self.started = {event.transaction: event for event in self.of(e.OperationStarted)}
+        self.ended = {event.transaction: event for event in self.of(e.OperationEnded)}
 
     def of(self, kind, **fields):
         """The events of a kind that have these fields."""
         wanted = fields.items()
-        return [one for one in self._by_kind[kind] if all(getattr(one, n) == v for n, v in wanted)]
+        return [
+            event for event in self._by_kind[kind] if all(getattr(event, n) == v for n, v in wanted)
+        ]
 
     @cached_property
     def messages(self):
@@ -106,7 +108,7 @@ class Played:
                     if at >= originals:
                         copies[original] += 1
                         name = f"{original}+{copies[original]}"
-                    one = by_position[event.layer, event.tick, at] = SimpleNamespace(
+                    message = by_position[event.layer, event.tick, at] = SimpleNamespace(
                         tick=event.tick, layer=event.layer, kind=kind, source=event.sources[at],
                         target=event.targets[at], lost=FATES.get(event.fates[at]),
                         arrival=event.arrivals[at] if event.arrivals[at] > 0 else NEVER,
@@ -114,7 +116,7 @@ class Played:
                         transaction=event.transactions[at] if event.transactions else 0,
                         original=(event.layer, event.tick, original),
                     )  # fmt: skip
-                    found[f"{event.tick}{event.layer[0]}{name}"] = one
+                    found[f"{event.tick}{event.layer[0]}{name}"] = message
             elif isinstance(event, e.MessagesHeld | e.MessagesReleased):
                 for sent, at in zip(event.ticks, event.numbers, strict=True):
                     is_held = isinstance(event, e.MessagesHeld)
@@ -131,13 +133,13 @@ class Played:
         return self._life(peer, tick) is e.PeerStarted
 
     def _life(self, peer, tick):
-        changes = (one for one in self._lives if one.peer == peer and one.tick <= tick)
-        return next((type(one) for one in changes), None)
+        changes = (event for event in self._lives if event.peer == peer and event.tick <= tick)
+        return next((type(event) for event in changes), None)
 
     @cached_property
     def _lives(self):
         kinds = e.PeerStarted, e.PeerFailed, e.PeerLeft
-        return [one for one in reversed(self.events) if isinstance(one, kinds)]
+        return [event for event in reversed(self.events) if isinstance(event, kinds)]
 
     def may_be_down(self, peer, tick):
         """Whether a peer was down in some part of a tick."""
@@ -146,34 +148,37 @@ class Played:
     def copies(self, key, tick, before=None):
         """By running peer, its copy of a key after a tick, or just `before` an event."""
         held = {}
-        for one in self.events:
-            if one.tick > tick or one is before:
+        for event in self.events:
+            if event.tick > tick or event is before:
                 break
-            if isinstance(one, e.CopyStored) and one.key == key:
-                held[one.peer] = one
-            elif isinstance(one, e.PeerFailed | e.PeerLeft) or (
-                isinstance(one, e.CopyDropped) and one.key == key
+            if isinstance(event, e.CopyStored) and event.key == key:
+                held[event.peer] = event
+            elif isinstance(event, e.PeerFailed | e.PeerLeft) or (
+                isinstance(event, e.CopyDropped) and event.key == key
             ):
-                held.pop(one.peer, None)
+                held.pop(event.peer, None)
         return held
 
     def ticks_of(self, kind, observer, member):
         """The ticks of the changes of one entry of a list."""
-        pairs = ((one.tick, zip(one.observers, one.members, strict=True)) for one in self.of(kind))
+        pairs = (
+            (event.tick, zip(event.observers, event.members, strict=True))
+            for event in self.of(kind)
+        )
         return [tick for tick, some in pairs if (observer, member) in some]
 
     def lists(self, observer, member, tick):
         """Whether a peer lists another one after a tick."""
         is_listed = False
-        for one in self.events:
-            if one.tick > tick:
+        for event in self.events:
+            if event.tick > tick:
                 break
-            if isinstance(one, e.PeerStarted) and one.peer == observer:
+            if isinstance(event, e.PeerStarted) and event.peer == observer:
                 is_listed = False
-            elif isinstance(one, e.MembersJoined | e.MembersRemoved):
-                pairs = zip(one.observers, one.members, strict=True)
+            elif isinstance(event, e.MembersJoined | e.MembersRemoved):
+                pairs = zip(event.observers, event.members, strict=True)
                 is_listed = (
-                    type(one) is e.MembersJoined if (observer, member) in pairs else is_listed
+                    type(event) is e.MembersJoined if (observer, member) in pairs else is_listed
                 )
         return is_listed
 
@@ -190,9 +195,13 @@ class Played:
 
     def _requests_like(self, started):
         asked = attrgetter("tick", "kind", "key", "operands", "value")
-        every = (one.action if type(one) is e.ActionRejected else one for one in self.events)
-        requests = (one for one in every if isinstance(one, e.OperationStarted | ClientOperation))
-        return [one for one in requests if asked(one) == asked(started)]
+        every = (
+            event.action if type(event) is e.ActionRejected else event for event in self.events
+        )
+        requests = (
+            item for item in every if isinstance(item, e.OperationStarted | ClientOperation)
+        )
+        return [request for request in requests if asked(request) == asked(started)]
 
     @cached_property
     def verdicts(self):
@@ -215,4 +224,4 @@ class Played:
     def checks(self):
         """The course's checks at the end, by id."""
         sections = grade_run(self.scenario, self.log)
-        return {one.id: one for section in sections for one in section.checks}
+        return {check.id: check for section in sections for check in section.checks}

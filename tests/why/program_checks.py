@@ -11,10 +11,10 @@ __all__ = ["check"]
 @of(programs.PeerPrinted)
 def _(fact, run, refs=()):
     [peer] = fact.peers
-    lines = [one.text.strip() for one in run.of(e.NodePrinted, tick=fact.tick, peer=peer)]
+    lines = [event.text.strip() for event in run.of(e.NodePrinted, tick=fact.tick, peer=peer)]
     lines = [*filter(None, lines)]
     assert len(lines) == len(fact.lines) + fact.more
-    assert all(map(str.startswith, lines, (one.removesuffix("…") for one in fact.lines)))
+    assert all(map(str.startswith, lines, (line.removesuffix("…") for line in fact.lines)))
 
 
 @of(programs.SystemObserved)

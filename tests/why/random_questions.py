@@ -195,40 +195,44 @@ def explanations(run, random):
         return random.sample(things, min(most, len(things)))
 
     yield from explain_each(rerun, sorted(some([*run.started], 8)))
-    by_kind = {one.kind: name for name, one in some([*run.messages.items()], 200)}
-    lost = [name for name, one in run.messages.items() if one.arrival != one.tick + 1]
+    by_kind = {message.kind: name for name, message in some([*run.messages.items()], 200)}
+    lost = [name for name, message in run.messages.items() if message.arrival != message.tick + 1]
     asked += map(queries.WhyMessage, [*some([*by_kind.values()], 4), *some(lost, 1)])
-    for one in some([*run.of(e.MembersSuspected), *run.of(e.MembersRemoved)], 2):
-        verb = "suspect" if isinstance(one, e.MembersSuspected) else "remove"
+    for event in some([*run.of(e.MembersSuspected), *run.of(e.MembersRemoved)], 2):
+        verb = "suspect" if isinstance(event, e.MembersSuspected) else "remove"
         asked.append(
-            queries.WhyDetection(verb, int(one.observers[0]), int(one.members[0]), one.tick + 1)
+            queries.WhyDetection(
+                verb, int(event.observers[0]), int(event.members[0]), event.tick + 1
+            )
         )
     ticks = range(1, run.scenario.ticks + 1)
     if run.scenario.peers > 1:
         pair = random.sample(range(1, run.scenario.peers + 1), 2)
         asked.append(queries.WhyListed(*pair, random.choice(ticks)))
     asked += [
-        queries.WhyKey(one.key, random.choice(ticks)) for one in some(run.of(e.CopyStored), 1)
+        queries.WhyKey(event.key, random.choice(ticks)) for event in some(run.of(e.CopyStored), 1)
     ]
     incidents = [*run.of(e.PeerFailed), *run.of(e.FaultBegan), *run.of(e.FaultEnded)]
-    asked += [queries.WhyIncident(one.tick) for one in some(incidents, 1)]
+    asked += [queries.WhyIncident(event.tick) for event in some(incidents, 1)]
     for query in asked:
         with suppress(QueryError):  # a peer that is down, or a key before its first write
             yield query.answer(rerun)
-    for name in dict.fromkeys(one.name for one in run.verdicts if one.standing == "violated"):
+    for name in dict.fromkeys(
+        verdict.name for verdict in run.verdicts if verdict.standing == "violated"
+    ):
         yield queries.WhyProperty(name).answer(rerun)
-    for one in some([one for one in run.checks.values() if not one.passed], 2):
-        yield explain_check(run.inputs, one.id, run.scenario.ticks, advise=causes_of_check)
+    for failed in some([judged for judged in run.checks.values() if not judged.passed], 2):
+        yield explain_check(run.inputs, failed.id, run.scenario.ticks, advise=causes_of_check)
 
 
 def false_facts(told, run, kinds):
     """Yield each false fact of an explanation with the assertion that it fails; count `kinds`."""
-    assert " ".join([told.answer, *told.notes]) == " ".join(one.text for one in told.facts)
+    assert " ".join([told.answer, *told.notes]) == " ".join(fact.text for fact in told.facts)
     assert all(step.text == step.fact.text for step in told.steps)
     assert len(told.facts) - len(told.notes) <= 2
     assert not [step for step in told.steps if step.text in told.answer], told
     assert [step.tick for step in told.steps] == sorted(step.tick for step in told.steps), told
-    stated = [(one, ()) for one in told.facts]
+    stated = [(fact, ()) for fact in told.facts]
     stated += [(step.fact, [run.messages[ref.id] for ref in step.messages]) for step in told.steps]
     for fact, refs in stated:
         kinds[type(fact).__name__] += 1
@@ -242,7 +246,9 @@ def judge_facts(kind, seed, kinds):
     """Yield for each explanation of a random run what is false in it, with the run."""
     run = played(kind, seed)
     for told in explanations(run, Random(seed)):
-        yield [f"{kind} {seed}: {told.question}\n{one}" for one in false_facts(told, run, kinds)]
+        yield [
+            f"{kind} {seed}: {told.question}\n{report}" for report in false_facts(told, run, kinds)
+        ]
 
 
 if __name__ == "__main__":
@@ -262,4 +268,4 @@ if __name__ == "__main__":
         if judged.total() >= wanted:
             break
     print(f"{wrong} of {dict(judged)} are false; {facts.total()} facts of {len(facts)} kinds")
-    print("Never stated:", *sorted({one.__name__ for one in get_args(AnyFact)} - {*facts}))
+    print("Never stated:", *sorted({cls.__name__ for cls in get_args(AnyFact)} - {*facts}))

@@ -39,8 +39,11 @@ def course_run(name, *lines):
 
 
 def lost_checks(played):
-    inputs, lost = played.inputs, [one.id for one in played.checks.values() if not one.passed]
-    return [explain_check(inputs, one, inputs.ticks) for one in lost]
+    inputs, lost = (
+        played.inputs,
+        [result.id for result in played.checks.values() if not result.passed],
+    )
+    return [explain_check(inputs, check_id, inputs.ticks) for check_id in lost]
 
 
 def names_a_mechanism(told):
@@ -50,7 +53,7 @@ def names_a_mechanism(told):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", COURSE)
-def test_each_button_at_several_ticks_is_named_with_its_mechanism(name):
+def test_lost_check_names_the_clicked_fault_button_and_the_mechanism(name):
     """Each button is clicked in each scenario, and from one to the next in another of `TICKS`."""
     draw, explained = random.Random(f"{name} 0"), 0
     assert lost_checks(Played(course_run(name))) == []  # which proves that the click is the cause
@@ -70,7 +73,7 @@ def test_each_button_at_several_ticks_is_named_with_its_mechanism(name):
 
 
 @pytest.mark.slow
-def test_a_split_that_saves_the_read_which_has_to_fail_names_the_new_replica_and_its_copy():
+def test_read_that_should_fail_in_a_partition_is_explained_by_the_new_replica():
     inputs = course_run("read", "AT 158 PARTITION HALVES")
     told = explain_check(inputs, "read.3.1", 320)
     assert told.headline == (
@@ -82,7 +85,7 @@ def test_a_split_that_saves_the_read_which_has_to_fail_names_the_new_replica_and
 
 
 @pytest.mark.slow
-def test_clicks_that_are_needed_together_are_said_to_be_and_others_are_not():
+def test_headline_says_it_takes_both_only_if_both_crashes_are_needed():
     def headline(*lines):
         return explain_check(course_run("read", *lines), "read.1", 200).headline
 

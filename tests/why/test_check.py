@@ -35,7 +35,7 @@ def roots(explanation):
 
 
 @pytest.mark.slow
-def test_it_names_the_clicks_that_cost_the_points_and_no_others():
+def test_failed_check_blames_exactly_the_injected_actions_that_cost_the_points():
     found = explained("read.1", [*TWO_REPLICAS, "AT 155 CREATE tea green", "AT 160 FAIL 7"])
     assert roots(found) == [
         "You crashed peer 8 at tick 140 (AT 140 FAIL 8).",
@@ -51,7 +51,7 @@ def test_it_names_the_clicks_that_cost_the_points_and_no_others():
     assert found.steps[-1].text == "The check needs this read to succeed. That cost 3 points."
 
 
-def test_a_deed_that_is_undone_takes_the_participle():
+def test_had_you_not_sentence_uses_the_past_participle():
     lines = ("AT 30 FAIL 3", "AT 40 FORGET 3")
     rerun = RunInputs("read", READ, 425, lines).rerun()
     told = new_explanation(rerun, "Why?", [CheckOtherwise(50, (), lines[1:], "read.1")], [])
@@ -59,7 +59,7 @@ def test_a_deed_that_is_undone_takes_the_participle():
 
 
 @pytest.mark.slow
-def test_a_click_is_told_as_what_the_reader_did_and_a_line_of_the_scenario_as_a_line():
+def test_injected_action_is_worded_with_you_and_a_scenario_line_is_quoted():
     click = "AT 140 FAIL REPLICAS 2 banut"
     found = explained("read.1", [click])
     assert roots(found)[0].startswith("You crashed peers 5 and 10, two replicas of banut, at")
@@ -79,7 +79,7 @@ def test_a_click_is_told_as_what_the_reader_did_and_a_line_of_the_scenario_as_a_
         (4, "single.accuracy", MemberDetected),
     ],
 )
-def test_a_python_node_is_led_from_its_check_to_the_mechanism_and_the_defect(
+def test_failed_check_of_a_python_node_names_the_mechanism_and_the_defect(
     planted, check, mechanism
 ):
     run = played("graded", planted)
@@ -93,7 +93,7 @@ def test_a_python_node_is_led_from_its_check_to_the_mechanism_and_the_defect(
 
 
 @pytest.mark.slow
-def test_lines_of_the_scenario_are_causes_too():
+def test_scenario_lines_can_be_root_causes_of_a_failed_check():
     found = explained("read.1", text=READ + "\n".join(TWO_REPLICAS))
     assert len(roots(found)) == 2
 
@@ -105,32 +105,32 @@ def test_an_operation_that_confuses_the_grader_is_named():
 
 
 @pytest.mark.slow
-def test_a_click_is_not_blamed_for_what_fails_without_it():
+def test_injected_action_is_not_blamed_for_a_check_that_fails_anyway():
     found = explained("read.2", ["AT 120 CREATE tea green"], READ + "READ_QUORUM: 3\n")
     assert roots(found) == []
     assert "also fails without" in found.answer
 
 
 @pytest.mark.slow
-def test_among_too_many_lines_it_does_not_guess():
+def test_cause_of_a_failed_check_is_unknown_if_the_scenario_has_too_many_lines():
     lines = "".join(f"AT {110 + n % 5} CREATE k{n} v\n" for n in range(50))
     found = explained("read.2", text=READ + "READ_QUORUM: 3\n" + lines)
     assert "The cause is not known" in found.answer
 
 
 @pytest.mark.slow
-def test_a_check_that_passed_or_is_open_says_so():
+def test_explanation_reports_a_passed_or_undecided_check():
     assert explained("read.1").question == "Why did “Read a key” pass?"
     assert explained("read.4", until=200).answer == "Not decided before tick 296."
     assert explained("read.4", until=200, is_final=True).question.endswith("fail?")
 
 
-def test_an_unknown_check_is_refused_with_the_known_ones():
+def test_error_for_an_unknown_check_lists_the_known_checks():
     with pytest.raises(QueryError, match=r"no check 'read\.9'; its checks are read\.1, read\.2"):
         explained("read.9")
 
 
-def test_a_crash_or_the_end_of_a_fault_leads_to_its_line():
+def test_why_incident_explains_a_crash_and_the_end_of_a_fault():
     inputs = RunInputs("read", READ + "AT 20 DROP 0.1 UNTIL 30\n", 425)
     rerun = inputs.rerun()
     assert "Peers 2 and 10, two replicas of banut, crashed at" in repr(
@@ -141,15 +141,15 @@ def test_a_crash_or_the_end_of_a_fault_leads_to_its_line():
         WhyIncident(31).answer(rerun)
 
 
-def test_a_second_crash_that_all_notice_has_outgrown_the_test():
+def test_second_crash_is_explained_as_more_than_the_accuracy_check_allows():
     text = "MAX_NNB: 10\nSINGLE_FAILURE: 1\nTICKS: 200\n"
     outgrown, otherwise = explained("single.accuracy", ["AT 140 FAIL 3"], text, 200).facts[:2]
     assert isinstance(outgrown, CheckOutgrown)
     assert otherwise.lines == ("AT 140 FAIL 3",)
 
 
-def test_a_live_peer_that_is_removed_is_a_mistake_and_leads_to_its_heartbeats():
+def test_failed_accuracy_check_is_traced_to_the_heartbeats_of_the_removed_live_peer():
     text = "MAX_NNB: 10\nSINGLE_FAILURE: 1\nTICKS: 200\n"
     found = explained("single.accuracy", ["AT 140 PAUSE 3 UNTIL 180"], text, 200)
-    assert not any(isinstance(one, CheckOutgrown) for one in found.facts)
+    assert not any(isinstance(fact, CheckOutgrown) for fact in found.facts)
     assert any(isinstance(step.fact, LastHeartbeat) for step in found.steps)

@@ -28,7 +28,7 @@ def first_of(rerun: Rerun, kind: type) -> tuple[int, int, int]:
     return event.tick, int(event.observers[0]), int(event.members[0])
 
 
-def test_a_crash_is_the_root_cause_and_the_ticks_add_up() -> None:
+def test_suspicion_is_explained_by_the_crash_and_the_number_of_silent_ticks() -> None:
     explanation = explain("AT 40 FAIL 3\n")
     assert roots(explanation) == ["Peer 3 crashed at tick 40 (AT 40 FAIL 3)."]
     assert "was right." in explanation.answer
@@ -81,7 +81,7 @@ def test_a_fault_before_the_crash_is_the_root_cause() -> None:
     )
 
 
-def test_a_peer_that_others_suspect_gets_no_gossip_and_suspects_them() -> None:
+def test_suspected_peer_gets_no_gossip_and_suspects_the_others() -> None:
     """All others suspect a peer that cannot reach them, and then send it no gossip."""
     line = "AT 40 CUT FROM 3 TO OTHERS UNTIL 120"
     explanation = explain(f"{line}\n", observer=3, member=1)
@@ -168,7 +168,7 @@ def test_a_suspicion_without_a_fault_is_explained_by_chance() -> None:
     pytest.fail("there was no such suspicion in 200 runs")
 
 
-def test_an_observer_that_others_suspect_gets_no_news_of_third_peers() -> None:
+def test_suspected_observer_gets_no_heartbeats_of_third_peers() -> None:
     explanation = explain("AT 40 CUT FROM 1 TO OTHERS UNTIL 110\n", "suspect", observer=1, member=3)
     assert "suspected peer 1 itself, or did not list it" in repr(explanation)
     assert root_text("AT 40 CUT FROM 1 TO OTHERS UNTIL 110") in roots(explanation)

@@ -125,7 +125,7 @@ def test_every_message_can_be_explained(text: str, seed: int, place: float) -> N
     check(WhyMessage(messages[int(place * len(messages))]).answer(rerun), events, text)
 
 
-def test_spans_have_the_events_of_single_ticks_also_without_a_fault():
+def test_rerun_in_spans_gives_the_same_events_as_single_ticks_even_without_a_fault():
     text = "MAX_NNB: 5\nTICKS: 120\nAT 20 CREATE k v\nAT 40 DROP 0.3 UNTIL 70\nAT 61 FAIL 2\n"
     inputs = RunInputs("spans", text, 1)
     rerun, crash = inputs.rerun(), inputs.scenario.timeline[-1:]

@@ -24,7 +24,7 @@ def false_facts(kind, seed):
     return [false for some in judge_facts(kind, seed, Counter()) for false in some]
 
 
-def test_every_kind_of_fact_is_on_the_wire_and_has_a_check():
+def test_every_fact_class_is_in_the_any_fact_union_and_has_a_check():
     assert {*Fact.__subclasses__()} == {*get_args(AnyFact)} == {*check.registry} - {object}
 
 
@@ -56,9 +56,9 @@ def test_a_reply_that_declines_a_repair_counts_in_the_tally():
 
 
 @pytest.mark.parametrize(("seed", "transactions"), [(50032, [3, 5, 9]), (50302, [4, 5, 6, 7])])
-def test_a_success_before_any_confirmation_is_told_as_one_without_a_quorum(seed, transactions):
+def test_success_before_any_confirmation_is_reported_as_lacking_a_quorum(seed, transactions):
     run = played("odd", seed)
-    for tally in (tally_of(run, one) for one in transactions):
+    for tally in (tally_of(run, number) for number in transactions):
         assert (tally.round, tally.replied, tally.outcome) == ("write", (), "success")
         assert "had no quorum" in tally.text
         assert "in time" not in tally.text
@@ -67,7 +67,7 @@ def test_a_success_before_any_confirmation_is_told_as_one_without_a_quorum(seed,
             check(replace(tally, replied=tally.peers[:1], quorum=2), run)
 
 
-def test_the_checks_refuse_a_success_without_a_quorum_on_the_sound_store():
+def test_fact_checks_reject_a_success_without_a_quorum_on_the_correct_store():
     run = Played(RunInputs.of(parse_scenario("MAX_NNB: 3\nTICKS: 40\nAT 20 CREATE k a", "test")))
     tally = tally_of(run, 1)
     check(tally, run)
@@ -75,23 +75,23 @@ def test_the_checks_refuse_a_success_without_a_quorum_on_the_sound_store():
         check(replace(tally, quorum=4), run)
 
 
-def test_the_checks_refuse_a_fact_at_another_tick_and_a_fault_that_is_denied():
+def test_fact_checks_reject_a_wrong_tick_and_a_false_no_fault_statement():
     run = Played(RunInputs.of(parse_scenario(STALE_READ, "test")))
     told = WhyOperation(3).answer(run.inputs.rerun())
     facts = [*told.facts, *(step.fact for step in told.steps if step.part != "missing")]
-    for fact in (*(replace(one, tick=one.tick + 7) for one in facts), NoFaultYet(30, ())):
+    for fact in (*(replace(fact, tick=fact.tick + 7) for fact in facts), NoFaultYet(30, ())):
         with pytest.raises(AssertionError):
             check(fact, run)
 
 
-def test_an_explanation_travels_as_json_with_its_facts():
+def test_explanation_survives_a_json_round_trip_with_its_facts():
     told = WhyOperation(3).answer(RunInputs.of(parse_scenario(STALE_READ, "test")).rerun())
     sent = msgspec.json.encode(told)
     assert msgspec.json.decode(sent)["facts"][0]["kind"] == "wrong-result"
     assert repr(msgspec.json.decode(sent, type=Explanation)) == repr(told)
 
 
-def test_the_checks_tell_two_equal_requests_apart_when_one_is_rejected():
+def test_fact_checks_distinguish_two_equal_requests_if_either_is_rejected():
     text = "MAX_NNB: 4\nTICKS: 60\nAT 20 CREATE k a\nAT 31 DELETE k VIA 2\nAT 31 DELETE k VIA 3\n"
     run = Played(RunInputs("test", text, 425, ("AT 30 FAIL 2",)))
     without = run.other(("AT 30 FAIL 2",))

@@ -48,32 +48,32 @@ def told(text, query, *clicks):
         ),
     ],
 )
-def test_the_cause_comes_first(text, query, headline):
+def test_headline_starts_with_the_cause(text, query, headline):
     assert told(text, query).headline.startswith(headline)
 
 
 @pytest.mark.parametrize(
     ("verb", "did"), [("suspect", "suspected it after 11"), ("remove", "removed it after 21")]
 )
-def test_a_detection_has_the_silence_that_decided_it_and_names_its_peer_once(verb, did):
+def test_detection_headline_gives_the_silent_ticks_and_names_the_member_once(verb, did):
     found = told(TEN, WhyDetection(verb, 1, 3), "AT 40 FAIL 3")
     assert found.headline == f"You crashed peer 3, so peer 1 {did} ticks without a new heartbeat."
 
 
-def test_a_long_explanation_prints_its_roots_effect_and_cure_and_counts_the_rest():
+def test_long_explanation_prints_root_causes_effect_and_fix_and_counts_the_rest():
     crashes = "".join(f"AT 60 FAIL {peer}\n" for peer in range(1, 6))
     text = f"MAX_NNB: 5\nTICKS: 160\nAT 40 CREATE k v\n{crashes}"
     text += "".join(f"AT 80 RESTART {peer} KEEP\n" for peer in (1, 2, 3)) + "AT 130 READ k\n"
     found = told(text, WhyOperation(2))
     *shown, rest = repr(found).splitlines()
     assert words_in(" ".join(shown)) <= SCREEN_WORDS < words_in(found.in_full())
-    assert {one.line for one in found.steps if one.part in ("root", "effect")} <= {*shown}
+    assert {step.line for step in found.steps if step.part in ("root", "effect")} <= {*shown}
     assert found.notes[-1] in shown
     assert rest.startswith(f"({len(found.steps) + len(found.notes) + 2 - len(shown)} more line")
 
 
 @pytest.mark.slow
-def test_the_shell_prints_the_proof_and_the_messages_on_request():
+def test_why_command_prints_the_proof_and_the_messages_only_with_full():
     def printed(*more):
         return CliRunner().invoke(main, ["why", "read", "--operation", "103", *more]).output
 

@@ -74,7 +74,7 @@ def story(run):
     return "\n".join(step.text for step in [*build_story(run)][-1].steps)
 
 
-def test_watching_changes_no_event():
+def test_handler_tracking_does_not_change_the_events():
     run = played(Backup, "AT 5 DUPLICATE 0.5\nAT 20 UPDATE tea poison")
     watched = HandlerTracker(range(60), detailed=[2]).ticks(run)
     assert [repr(t.events) for t in watched] == [
@@ -83,14 +83,14 @@ def test_watching_changes_no_event():
 
 
 @pytest.mark.parametrize("node", [Backup, Batching])
-def test_a_success_says_who_answered_and_how_it_came_to_that(node):
+def test_success_names_the_answering_peer_and_the_handlers_that_led_to_it(node):
     why = WhyOperation(1).answer(played(node))
     assert "Peer 1 answered at tick 12, when it handled written(client=1) from peer 2" in why.answer
     assert "stored 'old' for key tea and sent written(client=1) to peer 1" in why.in_full()
 
 
 @pytest.mark.parametrize("node", [Backup, Batching])
-def test_only_the_fault_that_mattered_is_a_root(node):
+def test_only_the_fault_that_changed_the_outcome_is_a_root_cause(node):
     why = WhyOperation(1).answer(played(node, "AT 5 FAIL 3\nAT 5 CUT FROM 2 TO 1"))
     assert roots(why) == ["AT 5 CUT FROM 2 TO 1"]
     assert "from peer 2 to peer 1 (written) was cut off" in why.in_full()
@@ -122,7 +122,7 @@ def test_no_answer_is_wrong_if_the_node_does_not_promise_consistency():
     assert "wrong" not in repr(WhyOperation(3).answer(run)) + story(run)
 
 
-def test_a_message_gets_only_the_changes_of_its_own_handler():
+def test_message_explanation_shows_only_the_changes_of_its_own_handler():
     answer = WhyMessage("10s4").answer(played(Backup, "AT 10 CREATE rum dark VIA 3")).answer
     assert "Peer 3 sent peer 2 write(client=2, key='rum', value='dark')" in answer
     assert answer.endswith(
@@ -139,7 +139,7 @@ def test_a_removal_names_its_handler_and_its_cause(fault, verdict):
 
 
 @pytest.mark.slow
-def test_the_story_of_raft_has_leaders_and_terms_and_nothing_of_the_store():
+def test_raft_story_mentions_leaders_and_terms_but_no_store_concepts():
     silent = str(NODES_DIR / "raft@97b464ce2191.py")  # a version that says nothing itself
     text = story(played(silent, "AT 210 PARTITION 1-3 | 4,5 UNTIL 295"))
     assert re.search(r"now has `role = leader`.\s+.*`term = 2`", text)
@@ -148,7 +148,7 @@ def test_the_story_of_raft_has_leaders_and_terms_and_nothing_of_the_store():
     assert not re.search(r"replica|quorum|heartbeat|\bring|list|suspect|need", text)
 
 
-def test_a_number_is_told_only_if_it_lasts():
+def test_story_mentions_a_numeric_attribute_only_if_its_value_is_stable():
     class Busy(rs.Node):
         def tick(self):
             self.target, self.boss = self.now % 3, 1 if self.now < 20 else 2
@@ -158,9 +158,11 @@ def test_a_number_is_told_only_if_it_lasts():
     assert not re.search("now ha(s|ve) `target", text)
 
 
-def test_exceptions_and_invariants_are_scenes_and_are_exported():
+def test_exceptions_and_violated_invariants_appear_in_the_story_and_the_exports():
     run = played(Backup, "AT 20 CREATE milk cold\nAT 30 UPDATE tea poison VIA 1")
-    files = {name: b"".join(one.write(run, range(60))).decode() for name, one in FORMATS.items()}
+    files = {
+        name: b"".join(export.write(run, range(60))).decode() for name, export in FORMATS.items()
+    }
     for text in (story(run), files["trace"], files["jsonl"]):
         assert "No peer has milk" in text
         assert "ValueError: cannot stand it" in text

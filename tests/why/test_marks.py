@@ -24,10 +24,10 @@ def faulty_lines(sound, wrong):
 def marks(source, conf, faulty):
     """Yield the reasons of each mark, and whether its call ran one of the `faulty` lines."""
     run = Played(RunInputs.of(parse_with_node(conf, "", "", from_source("node", source))))
-    name = next(one.name for one in run.verdicts if one.standing == "violated")
+    name = next(verdict.name for verdict in run.verdicts if verdict.standing == "violated")
     for step in WhyProperty(name).answer(run.inputs.rerun()).steps:
         if step.suspect:
-            calls = (one for peer in step.peers for one in run.calls[peer])
+            calls = (call for peer in step.peers for call in run.calls[peer])
             own = (c for c in calls if (c.tick, c.name) == (step.tick, step.fact.trigger.handler))
             yield step.fact.unusual.reasons, any(n in faulty for c in own for _, n in c.lines)
 
@@ -40,8 +40,8 @@ def planted_marks(name):
 
 
 @pytest.mark.slow
-def test_each_reason_for_a_mark_is_right_more_often_than_wrong():
-    found = [one for name in planted.BUGS for one in planted_marks(name)]
+def test_each_reason_for_marking_a_step_finds_the_faulty_line_more_often_than_not():
+    found = [mark for name in planted.BUGS for mark in planted_marks(name)]
     count = Counter((reason, is_right) for reasons, is_right in found for reason in reasons)
     assert all(count[reason, True] > count[reason, False] for reason, _ in count), count
     assert sum(is_right for _, is_right in found) >= max(15, 0.75 * len(found))

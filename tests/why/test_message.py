@@ -96,7 +96,7 @@ def test_an_unknown_message_is_an_error(message: str) -> None:
         WhyMessage(message).answer(run_of(SIX))
 
 
-def test_of_two_lossy_faults_only_the_one_that_hit_the_message_is_named() -> None:
+def test_lost_message_names_only_the_drop_fault_that_hit_it() -> None:
     rerun = run_of(f"{SIX}AT 40 DROP 0.001\nAT 40 DROP 1 FROM 2 TO OTHERS\n")
     answer = WhyMessage(ids(rerun, first=41, source=2)[0]).answer(rerun).answer
     assert "(AT 40 DROP 1 FROM 2 TO OTHERS)" in answer
@@ -111,7 +111,7 @@ def test_a_late_message_names_the_fault_that_held_it(line: str) -> None:
     assert held.endswith(f"({line}).")
 
 
-def test_a_message_that_waited_for_a_peer_ends_with_its_crash() -> None:
+def test_message_waiting_for_a_paused_peer_is_lost_when_the_peer_crashes() -> None:
     rerun = run_of(f"{SIX}AT 40 PAUSE 2\nAT 50 FAIL 2\n")
     answer = WhyMessage(ids(rerun, first=41, target=2)[0]).answer(rerun).answer
     assert answer.endswith("It never arrived: peer 2 crashed at tick 50 (AT 50 FAIL 2).")
@@ -131,7 +131,7 @@ def test_the_messages_of_a_leave_are_explained(kind: str, text: str) -> None:
     assert text in WhyMessage(ids(rerun, kind=kind)[-1]).answer(rerun).answer
 
 
-def test_the_page_draws_no_message_of_the_store_as_gossip() -> None:
+def test_frontend_knows_the_role_of_every_store_message() -> None:
     roles = Path(__file__).parents[2] / "frontend" / "src" / "run" / "messages.ts"
     known = re.findall(r'([\w-]+)"?: "\w+",', roles.read_text(encoding="utf-8"))
-    assert {one.kind for one in get_args(StoreMessage) if isinstance(one.kind, str)} <= {*known}
+    assert {cls.kind for cls in get_args(StoreMessage) if isinstance(cls.kind, str)} <= {*known}

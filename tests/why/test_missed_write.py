@@ -26,7 +26,7 @@ def test_a_stale_read_is_followed_back_to_the_fault() -> None:
     assert (transfer.source, transfer.target) == (1, 2)
 
 
-def test_every_wrong_answer_is_called_so_and_no_other() -> None:
+def test_exactly_the_inconsistent_answers_are_labelled_wrong() -> None:
     split = "MAX_NNB: 6\nTICKS: 150\nAT 20 CREATE tea hot\nAT 30 PARTITION 1-3 | 4-6\n"
     reads = "AT 120 READ tea VIA 6\nAT 125 READ tea VIA 1\nAT 130 READ tea VIA 5\n"
     rerun = run_of(f"{split}AT 110 UPDATE tea cold VIA 1\n{reads}")
@@ -35,13 +35,13 @@ def test_every_wrong_answer_is_called_so_and_no_other() -> None:
     assert root_lines(answers[5]) == {"AT 30 PARTITION 1-3 | 4-6"}
 
 
-def test_quorums_that_need_not_meet_are_named() -> None:
+def test_stale_read_is_explained_by_quorums_that_need_not_overlap() -> None:
     text = "MAX_NNB: 3\nTICKS: 60\nREAD_QUORUM: 1\nAT 20 CREATE tea hot\nAT 30 PARTITION 3\n"
     rerun = run_of(f"{text}AT 30 UPDATE tea cold VIA 1\nAT 36 READ tea VIA 3\n")
     assert "Quorums of 2 and 1 need not share a replica." in repr(WhyOperation(3).answer(rerun))
 
 
-def test_a_store_that_does_not_ask_its_replicas_is_found_out() -> None:
+def test_explanation_shows_that_a_buggy_store_decided_without_replies() -> None:
     text = "MAX_NNB: 3\nTICKS: 60\nSTORE: CASE-1\nAT 20 CREATE tea hot\nAT 30 DELETE tea\n"
     told = WhyOperation(3).answer(run_of(f"{text}AT 40 UPDATE tea cold VIA 1\n"))
     assert "Peer 1 decided with 0 of the 2 replies that it needed." in repr(told)
@@ -61,7 +61,7 @@ ALONE_WITH_A_NEWCOMER = {
 
 @pytest.mark.slow
 @pytest.mark.parametrize("case", ALONE_WITH_A_NEWCOMER)
-def test_a_survivor_that_went_on_with_a_newcomer_is_explained(case: str) -> None:
+def test_wrong_answer_is_explained_by_a_lone_peer_that_continued_with_a_new_peer(case: str) -> None:
     lines, note = ALONE_WITH_A_NEWCOMER[case]
     head = "MAX_NNB: 4\nTICKS: 220\nAT 30 CREATE tea hot\n"
     rerun = run_of(f"{head}{lines}AT 120 JOIN 5\nAT 200 READ tea VIA 1\n")
@@ -72,5 +72,5 @@ def test_a_survivor_that_went_on_with_a_newcomer_is_explained(case: str) -> None
         assert [text.split(" missed")[0] for text in missed] == ["Peer 1"]
 
 
-def test_a_holder_that_is_listed_is_not_said_to_be_given_up() -> None:
+def test_explanation_does_not_report_a_listed_copy_holder_as_abandoned() -> None:
     assert "gone on without" not in repr(WhyOperation(3).answer(run_of(STALE_READ)))

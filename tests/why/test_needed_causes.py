@@ -28,14 +28,14 @@ def story(rerun):
     return "\n".join(step.text for step in [*build_story(rerun)][-1].steps)
 
 
-def test_a_cause_that_the_trace_does_not_show_is_named_beside_one_that_it_shows():
+def test_all_causes_finds_needed_faults_that_are_missing_from_the_trace():
     every = [crash(tick) for tick in range(10, 90)]
     needed = [every[2], every[40], every[79]]
-    actions = {one.action for one in needed}
+    actions = {incident.action for incident in needed}
     assert all_causes(lambda missing: not missing & actions, [every[40]], [], every).roots == needed
 
 
-def test_faults_in_force_are_named_even_if_each_is_enough_alone():
+def test_active_faults_are_root_causes_even_if_each_alone_is_sufficient():
     old, a, b = every = [crash(tick) for tick in (10, 20, 30)]
 
     def happens(missing):
@@ -71,7 +71,7 @@ def test_peers_that_were_down_are_not_said_to_have_kept_their_lists():
 
 
 @pytest.mark.slow
-def test_all_crashes_that_lose_a_log_are_named_and_the_crashed_hold_nothing():
+def test_all_crashes_that_lose_a_raft_log_are_root_causes_and_the_loss_is_shown():
     source = find_node("raft@97b464ce2191").source
     start = "        self.role, self.leader, self.commit_index ="
     source = source.replace(start, f'        self.disk["log"] = [(0, None)]\n{start}')
@@ -94,7 +94,7 @@ def test_a_timeout_that_is_too_short_is_named():
 
 
 @pytest.mark.slow
-def test_a_crash_that_only_changes_the_coordinator_is_no_root():
+def test_crash_that_only_changes_the_coordinator_is_not_a_root_cause():
     class Echo(rs.Node):
         def read(self, client, key):
             self.send(1, "ask", client=client)
@@ -105,7 +105,7 @@ def test_a_crash_that_only_changes_the_coordinator_is_no_root():
     text = "MAX_NNB: 4\nTICKS: 30\nAT 3 FAIL 2\nAT 4 CUT FROM 3 TO 1\nAT 5 READ k\nSEED: "
     runs = (rs.run(f"{text}{seed}", node=Echo) for seed in range(30))
     told = [run.why(1) for run in runs if run.history.operations[0].outcome == "timeout"]
-    assert {line for one in told for line in root_lines(one)} == {"AT 4 CUT FROM 3 TO 1"}
+    assert {line for why in told for line in root_lines(why)} == {"AT 4 CUT FROM 3 TO 1"}
     assert any(
-        "also ends better without AT 3 FAIL 2, maybe by luck" in one.in_full() for one in told
+        "also ends better without AT 3 FAIL 2, maybe by luck" in why.in_full() for why in told
     )

@@ -31,13 +31,13 @@ FOR_VOTES = ["PARTITION 1,2 | 3-6 UNTIL {u}", "DUPLICATE MESSAGES answer UNTIL {
 
 
 def named(told):
-    doubts = (one for one in told.facts if isinstance(one, MaybeLuck))
-    return {*told.without, *(line for one in doubts for line in one.lines)}
+    doubts = (fact for fact in told.facts if isinstance(fact, MaybeLuck))
+    return {*told.without, *(line for fact in doubts for line in fact.lines)}
 
 
 @pytest.mark.parametrize("query", [WhyOperation(2), WhyProperty("consistency")])
 @pytest.mark.parametrize("ticks", [58, 80])
-def test_a_duplicate_is_a_root_also_if_the_run_without_it_ends_before_the_answer(query, ticks):
+def test_duplicate_is_a_root_cause_even_if_the_rerun_ends_before_the_answer(query, ticks):
     text = (CASES / "votes.conf").read_text("utf-8").replace("58", str(ticks))
     scenario = parse_with_node(f"{text}AT 44 DUPLICATE 0.5 UNTIL 46", "", "", VOTES)
     assert {*query.answer(RunInputs.of(scenario).rerun()).without} == {
@@ -73,7 +73,7 @@ def random_run(seed):
 
 def trusts(run, line, observer, member, tick):
     """Whether the observer has fresh news of the member after `tick`, in the run without `line`."""
-    actions = [one for one in run.scenario.timeline if str(one) == line]
+    actions = [action for action in run.scenario.timeline if str(action) == line]
     with closing(Cluster(run.scenario, seed=run.inputs.seed)) as cluster:
         cluster.cancel_actions(actions)
         while cluster.tick <= tick:
@@ -103,22 +103,24 @@ def outcomes(run):
 
         if is_wrong or own.outcome != "success":
             yield told, is_gone
-    for name in dict.fromkeys(one.name for one in run.verdicts if one.standing == "violated"):
+    for name in dict.fromkeys(
+        verdict.name for verdict in run.verdicts if verdict.standing == "violated"
+    ):
         told = WhyProperty(name).answer(rerun)
 
         def is_kept(line, name=name):
             other = run.other((line,))
-            last = [one.standing for one in other.verdicts if one.name == name][-1:]
+            last = [verdict.standing for verdict in other.verdicts if verdict.name == name][-1:]
             # No recovery is due while a fault lasts, but its end is not to blame for a missed one.
             is_excused = line.split()[2] in ("HEAL", "RESUME") and last == ["open"]
             return not (other.violation(name) or is_excused)
 
         yield told, is_kept
     for verb, kind in (("suspect", e.MembersSuspected), ("remove", e.MembersRemoved)):
-        for one in run.of(kind)[-1:]:
-            about = int(one.observers[0]), int(one.members[0]), one.tick
+        for event in run.of(kind)[-1:]:
+            about = int(event.observers[0]), int(event.members[0]), event.tick
             if not run.may_be_down(*about[1:]):  # else a line can only shift the tick
-                told = WhyDetection(verb, *about[:2], one.tick + 1).answer(rerun)
+                told = WhyDetection(verb, *about[:2], event.tick + 1).answer(rerun)
                 yield told, lambda line, about=about: trusts(run, line, *about)
 
 
@@ -133,6 +135,6 @@ def needed_lines(seed):
 
 @pytest.mark.slow
 def test_each_fault_that_an_outcome_needs_is_named():
-    needed = [(seed, *one) for seed in range(1020, 1050) for one in needed_lines(seed)]
+    needed = [(seed, *pair) for seed in range(1020, 1050) for pair in needed_lines(seed)]
     assert len(needed) > 50
     assert not [(seed, line, t.question) for seed, line, t in needed if line not in named(t)]

@@ -35,7 +35,7 @@ def missing(explanation: Explanation) -> list[str]:
     return [step.text for step in explanation.steps if step.part == "missing"]
 
 
-def test_a_write_has_two_rounds() -> None:
+def test_write_is_explained_by_its_query_round_and_write_round() -> None:
     explanation = explain(f"AT 30 CREATE tea hot VIA {REST[0]}\n", 1)
     assert explanation.question.endswith("succeed?")
     assert explanation.answer == (
@@ -83,51 +83,51 @@ def test_a_read_has_a_write_round_if_the_copies_differ() -> None:
 
 
 def test_an_operation_times_out_if_too_many_listed_replicas_are_down() -> None:
-    one, two = TEA[1], TEA[2]
-    lines = f"AT 30 CREATE tea hot\nAT 50 FAIL {one}\nAT 50 FAIL {two}\n"
+    first, second = TEA[1], TEA[2]
+    lines = f"AT 30 CREATE tea hot\nAT 50 FAIL {first}\nAT 50 FAIL {second}\n"
     explanation = explain(f"{lines}AT 52 READ tea VIA {REST[0]}\n", 2)
-    crashes = [f"Peer {peer} crashed at tick 50 (AT 50 FAIL {peer})." for peer in (one, two)]
+    crashes = [f"Peer {peer} crashed at tick 50 (AT 50 FAIL {peer})." for peer in (first, second)]
     assert roots(explanation) == crashes
     assert explanation.answer == (
         "In the query round only 1 of 3 replicas replied in time, and a quorum is 2: it timed out "
-        f"at tick 62. Without AT 50 FAIL {one} and AT 50 FAIL {two} it would have succeeded at "
-        "tick 54."
+        f"at tick 62. Without AT 50 FAIL {first} and AT 50 FAIL {second} it would have succeeded "
+        "at tick 54."
     )
     assert (explanation.tick, explanation.key, explanation.transaction) == (62, "tea", 2)
-    assert explanation.without == (f"AT 50 FAIL {one}", f"AT 50 FAIL {two}")
+    assert explanation.without == (f"AT 50 FAIL {first}", f"AT 50 FAIL {second}")
     [absent] = [step for step in explanation.steps if step.part == "missing"]
-    assert f"no reply from peers {one} and {two}: they were down" in absent.text
+    assert f"no reply from peers {first} and {second}: they were down" in absent.text
     assert "T_cleanup = 20" in absent.text
     assert [parse_id(message.id)[0] for message in absent.messages] == 2 * [52, 55, 58, 61]
 
 
-def test_a_key_that_was_never_written_cannot_be_read() -> None:
+def test_failed_read_is_explained_by_a_key_that_was_never_written() -> None:
     explanation = explain("AT 30 READ tea\n", 1)
     assert explanation.answer.startswith("It failed at tick 32, since by a quorum of replies key")
     assert roots(explanation) == ["No client had ever written key tea."]
 
 
-def test_a_deleted_key_names_the_operation_that_deleted_it() -> None:
+def test_failed_read_names_the_operation_that_deleted_the_key() -> None:
     explanation = explain("AT 30 CREATE tea hot\nAT 35 DELETE tea\nAT 40 READ tea\n", 3)
     assert roots(explanation) == ["The key did not exist: operation 2 had deleted it at tick 38."]
 
 
-def test_an_existing_key_cannot_be_created() -> None:
+def test_failed_create_is_explained_by_the_existing_key() -> None:
     explanation = explain("AT 30 CREATE tea hot\nAT 35 UPDATE tea warm\nAT 40 CREATE tea cold\n", 3)
     assert explanation.answer == "It failed at tick 42, since key tea existed after operation 1."
     assert explanation.notes == ("Nothing was written.",)
 
 
 def test_a_write_that_times_out_in_its_write_round_may_have_been_stored() -> None:
-    one, two = TEA[1], TEA[2]
-    crashes = f"AT 42 FAIL {one}\nAT 42 FAIL {two}\n"
+    first, second = TEA[1], TEA[2]
+    crashes = f"AT 42 FAIL {first}\nAT 42 FAIL {second}\n"
     explanation = explain(
         f"AT 30 CREATE tea hot\nAT 40 UPDATE tea cold VIA {REST[0]}\n{crashes}", 2
     )
     assert explanation.answer.startswith("In the write round only 1 of 3 replicas confirmed")
     assert explanation.notes == (f"Peer {TEA[0]} stored it, so it may still take effect.",)
     [absent] = [step.text for step in explanation.steps if step.part == "missing"]
-    assert f"no reply from peers {one} and {two}: they went down before" in absent
+    assert f"no reply from peers {first} and {second}: they went down before" in absent
 
 
 def test_a_write_that_timed_out_may_have_been_replaced_already() -> None:
@@ -156,7 +156,7 @@ def test_a_copy_may_be_stored_long_after_the_timeout() -> None:
 # --- replicas that do not reply -------------------------------------------------------------------
 
 
-def test_a_writer_waits_for_the_lease_of_another_one() -> None:
+def test_writer_waits_for_the_lease_of_another_writer() -> None:
     lines = f"AT 30 CREATE tea hot VIA {REST[0]}\nAT 30 CREATE tea cold VIA {REST[1]}\n"
     explanation = explain(lines, 2)
     assert explanation.answer == "It failed at tick 34, since key tea existed after operation 1."
@@ -164,7 +164,7 @@ def test_a_writer_waits_for_the_lease_of_another_one() -> None:
     assert lease in missing(explanation)
 
 
-def test_a_writer_that_waited_for_leases_is_slow() -> None:
+def test_slow_write_is_explained_by_the_leases_of_other_writers() -> None:
     lines = "".join(f"AT 40 UPDATE tea {peer} VIA {peer}\n" for peer in REST)
     explanation = explain(f"RULES: 6\nAT 30 CREATE tea hot\n{lines}", 4)
     assert explanation.answer == "It took 8 ticks rather than 4."
@@ -173,20 +173,20 @@ def test_a_writer_that_waited_for_leases_is_slow() -> None:
     ]
 
 
-def test_a_replica_that_may_lack_copies_does_not_reply() -> None:
-    one, two = TEA[1], TEA[2]
-    crashes = "".join(f"AT 50 FAIL {peer}\nAT 51 RESTART {peer}\n" for peer in (one, two))
+def test_missing_reply_is_explained_by_a_replica_that_may_lack_copies() -> None:
+    first, second = TEA[1], TEA[2]
+    crashes = "".join(f"AT 50 FAIL {peer}\nAT 51 RESTART {peer}\n" for peer in (first, second))
     explanation = explain(
         f"RULES: 6\nAT 30 CREATE tea hot\n{crashes}AT 52 READ tea VIA {REST[0]}\n", 2
     )
     assert (
-        f"Peers {one} and {two} did not reply at first: a copy of the key might still have "
+        f"Peers {first} and {second} did not reply at first: a copy of the key might still have "
         "been missing there."
     ) in missing(explanation)
-    assert f"Peer {one} crashed at tick 50 (AT 50 FAIL {one})." in roots(explanation)
+    assert f"Peer {first} crashed at tick 50 (AT 50 FAIL {first})." in roots(explanation)
 
 
-def test_a_replica_whose_ring_names_other_replicas_does_not_reply() -> None:
+def test_missing_reply_is_explained_by_a_member_list_with_other_replicas() -> None:
     """For a few ticks only some peers have removed one that crashed."""
     reads = "".join(f"AT {tick} READ tea VIA {REST[0]}\n" for tick in range(60, 68))
     lines = f"RULES: 6\nAT 30 CREATE tea hot\nAT 40 FAIL {TEA[0]}\n{reads}"
@@ -196,9 +196,10 @@ def test_a_replica_whose_ring_names_other_replicas_does_not_reply() -> None:
         if "rather" in explanation.answer
     ]
     assert any(
-        "did not reply: by the member list there the key belongs to" in repr(one) for one in slow
+        "did not reply: by the member list there the key belongs to" in repr(answer)
+        for answer in slow
     )
-    assert {root for one in slow for root in roots(one)} == {
+    assert {root for answer in slow for root in roots(answer)} == {
         f"Peer {TEA[0]} crashed at tick 40 (AT 40 FAIL {TEA[0]})."
     }
 
@@ -210,7 +211,7 @@ def test_a_new_replica_names_the_peer_whose_hand_over_it_waits_for() -> None:
     assert "Peer 2 crashed at tick 50 (AT 50 FAIL 2)." in roots(explanation)
 
 
-def test_a_leaving_replica_does_not_reply() -> None:
+def test_missing_reply_is_explained_by_a_leaving_replica() -> None:
     lines = "AT 30 CREATE tea hot\nAT 50 LEAVE 2\nAT 50 LEAVE 5\nAT 50 READ tea VIA 1\n"
     assert "Peers 5 and 2 did not reply: leaving the group." in missing(explain(lines, 2))
 
@@ -315,12 +316,12 @@ def test_only_the_last_crash_before_a_restart_is_a_root_cause() -> None:
 
 
 def test_a_partition_explains_replicas_without_a_copy() -> None:
-    two = ",".join(str(peer) for peer in REST[:2])
+    second = ",".join(str(peer) for peer in REST[:2])
     others = ",".join(str(peer) for peer in sorted([*TEA, REST[2]]))
-    lines = f"AT 30 CREATE tea hot\nAT 40 PARTITION {two} | {others} UNTIL 120\n"
+    lines = f"AT 30 CREATE tea hot\nAT 40 PARTITION {second} | {others} UNTIL 120\n"
     explanation = explain(f"{lines}AT 90 READ tea VIA {REST[0]}\n", 2)
     assert "Peers 1 and 3 missed 'hot': for peer" in repr(explanation)
-    assert roots(explanation) == [root_text(f"AT 40 PARTITION {two} | {others} UNTIL 120")]
+    assert roots(explanation) == [root_text(f"AT 40 PARTITION {second} | {others} UNTIL 120")]
 
 
 def test_late_replies_are_not_counted() -> None:
@@ -345,7 +346,7 @@ def test_a_fault_that_has_ended_can_explain_late_replies() -> None:
     assert roots(explanation) == [root_text(line)]
 
 
-def test_a_run_without_a_late_crash_still_contains_the_operation() -> None:
+def test_crash_after_a_checkpoint_is_a_root_cause_of_an_earlier_started_operation() -> None:
     """The checkpoints of the run lie in between, at ticks 25, 50, 75 and so on."""
     via = REST[0]
     lines = f"AT 30 CREATE tea hot\nAT 44 PARTITION {via} UNTIL 53\nAT 48 READ tea VIA {via}\n"
@@ -361,9 +362,9 @@ def test_a_concurrent_delete_is_named() -> None:
     assert roots(explanation) == ["The key did not exist: operation 2 had deleted it at tick 43."]
 
 
-def test_a_crash_that_two_lines_cause_is_no_root_cause() -> None:
-    one, two = TEA[1], TEA[2]
-    both = f"AT 50 FAIL REPLICAS 2 tea\nAT 50 FAIL {one}\nAT 50 FAIL {two}\n"
+def test_crash_caused_by_two_redundant_lines_is_not_a_root_cause() -> None:
+    first, second = TEA[1], TEA[2]
+    both = f"AT 50 FAIL REPLICAS 2 tea\nAT 50 FAIL {first}\nAT 50 FAIL {second}\n"
     explanation = explain(f"AT 30 CREATE tea hot\n{both}AT 52 READ tea VIA {REST[0]}\n", 2)
     assert roots(explanation) == []
     assert any("they were down" in step.text for step in explanation.steps)
@@ -383,13 +384,13 @@ def test_slowness_and_crash_of_a_coordinator_explain_a_lost_operation() -> None:
 # --- proven or silent -----------------------------------------------------------------------------
 
 
-def test_a_bystander_is_not_blamed_for_a_crowd_of_writers() -> None:
+def test_unrelated_crash_is_not_blamed_for_contention_between_writers() -> None:
     text = "MAX_NNB: 4\nTICKS: 60\nRULES: 6\nAT 20 CREATE tea a VIA 1\nAT 29 FAIL 3\n"
     crowd = "".join(f"AT 30 UPDATE tea {value} VIA 1\n" for value in "bcdefgh")
     explanation = WhyOperation(7).answer(run_of(text + crowd))
     assert roots(explanation) == []
     assert "Peers 4 and 2 did not reply: operations 2, 3, 5 and 6" in repr(explanation)
-    assert [type(one) for one in explanation.facts] == [RoundTally, WriteState, WithMoreTime]
+    assert [type(fact) for fact in explanation.facts] == [RoundTally, WriteState, WithMoreTime]
 
 
 def test_a_delete_is_named_when_all_its_tombstones_are_gone() -> None:
@@ -422,16 +423,16 @@ MANY = f"{SIX}AT 20 CREATE tea hot\nAT 30 DELAY 6\n" + "".join(
 
 
 @pytest.mark.slow
-def test_many_operations_share_the_runs_that_prove_their_causes() -> None:
+def test_explanations_of_many_operations_share_their_reruns() -> None:
     ticks = count()
     rerun = replace(run_of(MANY), yield_now=lambda: next(ticks))
     answers = operation.explain(rerun, range(2, 82))
     assert next(ticks) < 5 * rerun.until
-    assert [roots(one) for one in answers.values()] == 80 * [[root_text("AT 30 DELAY 6")]]
+    assert [roots(answer) for answer in answers.values()] == 80 * [[root_text("AT 30 DELAY 6")]]
     assert answers[40] == WhyOperation(40).answer(rerun)
 
 
-def test_a_run_without_a_fault_is_played_only_from_shortly_before_it() -> None:
+def test_rerun_without_a_fault_starts_shortly_before_the_fault() -> None:
     ticks = count()
     text = "MAX_NNB: 3\nTICKS: 600\nAT 20 CREATE tea hot\nAT 560 PARTITION 1\nAT 565 READ tea VIA 1"
     rerun = replace(rs.run(text)._inputs.rerun(), yield_now=lambda: next(ticks))
@@ -439,7 +440,9 @@ def test_a_run_without_a_fault_is_played_only_from_shortly_before_it() -> None:
     assert next(ticks) < 2.2 * rerun.until  # to find the operation, and to follow it
 
 
-def test_an_answer_whose_proof_takes_too_long_is_left_out(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_explanation_is_omitted_if_its_reruns_exceed_the_work_limit(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(operation, "_SHARED_WORK", 1)
     monkeypatch.setattr(operation, "_SHARED_RUNS", 0)
     assert [*operation.explain(run_of(MANY), [2, 70, 1])] == [2, 1]

@@ -28,7 +28,7 @@ CASES = {
 
 @pytest.mark.parametrize("violated", ["consistency", "durability"])
 @pytest.mark.parametrize("case", CASES)
-def test_the_short_answer_names_the_refused_create_and_no_read_repair(case, violated):
+def test_violation_blames_the_repair_for_a_refused_create_and_not_a_read_repair(case, violated):
     (scenario, sentence), question = CASES[case], WhyProperty(violated)
     run = Played(RunInputs.of(scenario))
     explanation = question.answer(run.inputs.rerun())
@@ -40,7 +40,7 @@ def test_the_short_answer_names_the_refused_create_and_no_read_repair(case, viol
     check(repair, run)
 
 
-def test_a_read_that_repairs_is_named_if_it_hides_a_write_that_was_never_stored():
+def test_read_repair_is_named_if_it_hides_a_write_that_was_never_stored():
     rerun = RunInputs.of(load("repair-from-fast-clock", rules=10)).rerun()
     explanation = repr(WhyProperty("durability").answer(rerun))
     assert "in a repair for operation 3 (read tea43)" in explanation

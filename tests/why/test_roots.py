@@ -10,25 +10,25 @@ from ringscope.why.minimal_causes import Actions, minimal_causes
 
 @pytest.mark.slow
 @pytest.mark.parametrize("rules", [pytest.param(6, marks=pytest.mark.release), 7])
-def test_what_random_answers_blame_makes_the_difference(rules: int) -> None:
-    judged = [one for seed in range(8) for one in judge_run(seed, rules)]
-    assert [one.told for one in judged if not one.is_true] == []
+def test_root_causes_in_random_runs_are_confirmed_by_independent_reruns(rules: int) -> None:
+    judged = [judgement for seed in range(8) for judgement in judge_run(seed, rules)]
+    assert [judgement.told for judgement in judged if not judgement.is_true] == []
     kinds = {"success", "failure", "timeout", "complete", "detection", "message"}
-    assert {one.kind for one in judged} >= kinds
+    assert {judgement.kind for judgement in judged} >= kinds
 
 
 def crash(tick: int) -> Incident:
     return Incident("crashed", tick, None, 1, Fail(tick, 1))
 
 
-def test_faults_that_are_needed_together_and_those_that_are_enough_alone_are_causes() -> None:
+def test_minimal_causes_finds_jointly_needed_and_individually_sufficient_faults() -> None:
     a, b, c = (crash(tick) for tick in (10, 20, 30))
     assert minimal_causes(lambda missing: not missing & {a.action, b.action}, [a, b, c]) == [a, b]
     assert minimal_causes(lambda missing: not missing >= {a.action, b.action}, [a, b, c]) == [a, b]
     assert minimal_causes(lambda missing: len(missing) < 2, [a, b, c]) == [a, b, c]
 
 
-def test_what_the_slice_did_not_find_is_looked_for_among_all() -> None:
+def test_minimal_causes_searches_all_faults_if_the_candidates_are_not_the_cause() -> None:
     many = [crash(tick) for tick in range(10, 42)]
     wanted = {many[5].action, many[20].action}
     tried: list[Actions] = []

@@ -43,7 +43,7 @@ def inputs_of(node, *lines):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("query", [WhyProperty("consistency"), WhyOperation(2)])
-def test_a_late_copy_that_wipes_a_log_is_a_suspect_after_the_write(query):
+def test_late_duplicate_message_that_wipes_a_log_is_marked_as_suspicious(query):
     run = RunInputs.of(parse_with_node(LATE_COPY, "", "", from_source("vr", VIEWSTAMPED)))
     told = query.answer(run.rerun())
     [wipe] = (step for step in calls(told) if step.fact.trigger.is_copy)
@@ -54,8 +54,8 @@ def test_a_late_copy_that_wipes_a_log_is_a_suspect_after_the_write(query):
         True,
     )
     before = [step.fact for step in calls(told) if step.tick < wipe.tick]
-    assert any(one.answers for one in before)
-    assert any(change.new == wipe.fact.changes[0].old for one in before for change in one.changes)
+    assert any(fact.answers for fact in before)
+    assert any(change.new == wipe.fact.changes[0].old for fact in before for change in fact.changes)
     assert wipe.fact.unusual.reasons == ("copy",)
     assert DUPLICATE in told.without
     assert len(calls(told)) <= STEPS
@@ -80,7 +80,7 @@ class Turnstile(rs.Node):
 
 
 @pytest.mark.slow
-def test_a_restart_shows_what_it_forgot_and_not_what_its_tick_did_later():
+def test_restart_step_shows_the_lost_state_but_not_later_changes_in_the_tick():
     run = inputs_of(Turnstile, "20 FAIL 2", "29 RESTART 2")
     told = WhyProperty("invariant").answer(run.rerun())
     start, tick = (step.fact for step in calls(told) if (step.tick, step.peers) == (29, (2,)))
@@ -90,11 +90,13 @@ def test_a_restart_shows_what_it_forgot_and_not_what_its_tick_did_later():
     assert not [*false_facts(told, Played(run), Counter())]
 
 
-def test_a_finding_of_an_invariant_carries_its_values_and_steps():
+def test_finding_of_a_violated_invariant_includes_the_values_and_steps():
     run = inputs_of(Turnstile, "20 FAIL 2", "29 RESTART 2")
     remarks = explain_violation(run, "invariant").steps
     assert "> Tick 29: Peers 1 and 2 have state = 'held'." in remarks
-    assert any("Peer 2 ran start after the restart: lost 0 from entered" in one for one in remarks)
+    assert any(
+        "Peer 2 ran start after the restart: lost 0 from entered" in line for line in remarks
+    )
 
 
 class Asking(rs.Node):
@@ -111,7 +113,7 @@ class Asking(rs.Node):
             self.refuse(client)
 
 
-def test_a_stuck_peer_shows_whom_it_waits_for_and_that_no_timer_will_wake_it():
+def test_stuck_peer_is_shown_with_the_awaited_peers_and_no_pending_timer():
     run = inputs_of(Asking, "5 FAIL 1", "6 RESTART 1", "90 READ k VIA 2")
     told = WhyProperty("progress").answer(run.rerun())
     [waits] = (step.fact for step in told.steps if isinstance(step.fact, PeerWaits))
@@ -133,7 +135,7 @@ def test_a_stuck_peer_shows_whom_it_waits_for_and_that_no_timer_will_wake_it():
         ({"a": 1}, {}, "deleted x['a'] (it was 1)"),
     ],
 )
-def test_a_change_leaves_out_what_stays(old, new, clause):
+def test_state_change_text_omits_the_unchanged_parts(old, new, clause):
     fact = HandlerRan(0, (1,), Trigger("tick"), (*differences({"x": old}, {"x": new}),))
     assert fact.text == f"Peer 1 ran tick: {clause} and sent nothing."
 
@@ -163,11 +165,11 @@ class Archive(rs.Node):
 
 
 @pytest.mark.slow
-def test_a_compaction_is_no_loss_a_reload_no_write_and_the_missed_message_is_a_step():
+def test_explanation_shows_the_missed_message_and_flags_no_compaction_or_reload():
     run = inputs_of(Archive, "11 FAIL 2", "14 RESTART 2 KEEP")
     told = WhyProperty("invariant").answer(run.rerun())
     by_tick = {step.tick: step.fact for step in calls(told)}
-    assert [one.name for one in by_tick[10].changes] == ["log", "offset"]
+    assert [change.name for change in by_tick[10].changes] == ["log", "offset"]
     assert by_tick[10].unusual is None
     assert (by_tick[14].trigger.is_restart, by_tick[14].changes) == (True, ())
     [missed] = (step.fact for step in told.steps if isinstance(step.fact, MessagesMissed))
@@ -195,10 +197,12 @@ class Mirror(rs.Node):
 
 
 @pytest.mark.parametrize("query", [WhyProperty("consistency"), WhyOperation(2)])
-def test_a_lost_message_of_no_operation_is_a_step_if_a_root_cause_lost_it(query):
+def test_background_message_lost_by_a_root_cause_is_a_step(query):
     run = inputs_of(Mirror, "10 CREATE k v VIA 1", "11 CUT FROM 1 TO 2 UNTIL 12", "20 READ k VIA 2")
     steps = query.answer(run.rerun()).steps
-    assert [one.fact.names for one in steps if isinstance(one.fact, MessagesMissed)] == [("copy",)]
+    assert [step.fact.names for step in steps if isinstance(step.fact, MessagesMissed)] == [
+        ("copy",)
+    ]
 
 
 class Saver(rs.Node):
@@ -222,7 +226,7 @@ class Saver(rs.Node):
         return all(len(node.log) < 2 for node in nodes)
 
 
-def test_an_entry_of_the_disk_does_not_come_and_go_with_an_attribute_that_shares_it():
+def test_aliasing_a_disk_entry_with_an_attribute_reports_no_spurious_changes():
     run = inputs_of(Saver)
     told = WhyProperty("invariant").answer(run.rerun())
     assert {step.tick: {c.name: c.how for c in step.fact.changes} for step in calls(told)} == {
@@ -257,7 +261,7 @@ class Acceptor(rs.Node):
         return all(node.votes[0][1] == "new" for node in nodes)
 
 
-def test_an_old_vote_that_replaces_a_newer_one_is_shown_with_the_epoch_that_was_not_tested():
+def test_stale_vote_that_overwrites_a_newer_vote_is_shown_with_the_unchecked_epoch():
     run = inputs_of(Acceptor)
     told = WhyProperty("invariant").answer(run.rerun())
     vote = calls(told)[-1].fact
@@ -271,7 +275,7 @@ class Deaf(rs.Node):
     """Ignores the replies that it waits for; alone it would not even get one."""
 
     def create(self, client, key, value):
-        self.send([one for one in self.peers if one != self.id], "ask")
+        self.send([peer for peer in self.peers if peer != self.id], "ask")
 
     def on_ask(self, sender):
         self.send(sender, "yes")
@@ -281,7 +285,7 @@ class Deaf(rs.Node):
 
 
 @pytest.mark.slow
-def test_a_finding_without_any_answer_keeps_the_peers_that_show_why():
+def test_shrinking_a_never_answered_finding_keeps_the_peers_that_show_the_cause():
     found = next(hunt(RandomSchedules(inputs_of(Deaf).scenario)))
     assert found.broken.kind == "never-answered"
     assert "MAX_NNB: 3\n" in found.conf
@@ -297,7 +301,7 @@ def sentence(got, *sent, changes=()):
     return HandlerRan(0, (1,), trigger, changes, sendings).text
 
 
-def test_a_long_value_is_said_once():
+def test_long_value_is_printed_once_and_then_referred_to():
     text = sentence(LOG, ("log", LOG), ("news", LOG), changes=(StateChange("set", "x", new=LOG),))
     assert text.count(LOG) == 1
     assert "set x to the same log" in text

@@ -56,7 +56,7 @@ def why(node, *lines, name="invariant", peers=3):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("source", [NO_GRACE, COUNTING], ids=["plain", "counting"])
-def test_two_holders_of_a_lock_are_shown_with_how_they_got_it(source):
+def test_lock_violation_shows_both_holders_and_how_they_acquired_the_lock(source):
     rerun = inputs(source, REBOOT).rerun()
     told = WhyProperty("invariant").answer(rerun)
     assert "is false at tick 59. " in told.answer
@@ -76,10 +76,10 @@ def test_two_holders_of_a_lock_are_shown_with_how_they_got_it(source):
 
 
 @pytest.mark.slow
-def test_a_correct_lease_is_no_alarm_when_its_holder_is_paused():
+def test_correct_lease_violates_no_property_when_its_holder_is_paused():
     for tick in range(20, 60, 4):
         text = "MAX_NNB: 4\nTICKS: 110\n" + f"AT {tick} PAUSE 2 UNTIL 100\nAT {tick} SLOW 3 EVERY 9"
-        assert all(one.kept for one in rs.judge_run(inputs(LEASE, text).scenario))
+        assert all(verdict.kept for verdict in rs.judge_run(inputs(LEASE, text).scenario))
 
 
 class Chooser(rs.Node):
@@ -113,7 +113,7 @@ def test_only_the_key_and_the_peers_that_disagree_are_shown():
     assert any(shown in text for _, text in story(RunInputs.of(run.scenario).rerun()))
 
 
-def test_a_claim_that_needs_some_peer_is_shown_with_the_one_that_was_its_last():
+def test_invariant_with_any_shows_the_last_peer_that_satisfied_it():
     class Abdicating(rs.Node):
         def tick(self):
             self.leads = self.id == 2 and self.now < 9
@@ -126,7 +126,7 @@ def test_a_claim_that_needs_some_peer_is_shown_with_the_one_that_was_its_last():
     assert values(why(Abdicating, "5 FAIL 2")) == "Peers 1 and 3 have leads = False."
 
 
-def test_long_lists_are_shown_from_where_they_part():
+def test_long_lists_are_shown_from_their_first_difference():
     class Logger(rs.Node):
         def tick(self):
             self.log = [
@@ -142,7 +142,7 @@ def test_long_lists_are_shown_from_where_they_part():
     assert shown == "Peer 1 has log[50:] = ['ok']. Peer 2 has log[50:] = ['odd']."
 
 
-def test_a_claim_that_sees_through_stand_ins_gets_all_attributes():
+def test_invariant_that_bypasses_the_proxies_is_shown_with_all_attributes():
     class Prying(rs.Node):
         def tick(self):
             self.late = self.now > 3
@@ -154,7 +154,7 @@ def test_a_claim_that_sees_through_stand_ins_gets_all_attributes():
     assert values(why(Prying)) == "Peers 1, 2 and 3 have late = True."
 
 
-def test_a_later_fault_that_breaks_it_again_does_not_hide_the_cause():
+def test_later_fault_that_violates_a_property_again_does_not_hide_the_first_cause():
     lines = "10 UPDATE k a", "12 FAIL 1", "13 RESTART 1", "66 FAIL 2", "67 RESTART 2"
     told = why(Spreading, *lines, name="convergence")
     assert "peer 1 has none" in told.answer
@@ -163,7 +163,7 @@ def test_a_later_fault_that_breaks_it_again_does_not_hide_the_cause():
 
 
 @pytest.mark.slow
-def test_liveness_is_explained_too():
+def test_liveness_violations_are_explained():
     told = why(Leaderless, "40 FAIL 1", "50 RESTART 1", name="eventually")
     assert (values(told), told.without) == (
         "Peers 1, 2 and 3 have leads = False.",
@@ -174,14 +174,14 @@ def test_liveness_is_explained_too():
     )
 
 
-def test_a_property_that_holds_or_is_unknown_gets_a_sentence():
+def test_why_property_raises_for_an_unviolated_or_unknown_property():
     with pytest.raises(QueryError, match="invariant is not violated in the first 120 ticks"):
         why(Chooser)
     with pytest.raises(QueryError, match="no property 'accuracy'; it has code, invariant"):
         why(Chooser, name="accuracy")
 
 
-def test_the_shell_explains_it(tmp_path, monkeypatch):
+def test_why_command_explains_a_violated_invariant(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     Path("lock.py").write_text(NO_GRACE, "utf-8")
     Path("reboot.conf").write_text(REBOOT, "utf-8")
@@ -190,7 +190,7 @@ def test_the_shell_explains_it(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
-def test_what_random_violations_blame_is_true_and_complete_by_replay():
+def test_reruns_confirm_that_root_causes_of_random_violations_are_true_and_complete():
     judged = 0
     for seed in range(40):
         random, lines = Random(seed), []
@@ -208,7 +208,7 @@ def test_what_random_violations_blame_is_true_and_complete_by_replay():
             return (violated_at(run, lines) or 99) > until
 
         assert are_causes(root_lines(told), holds_without), told
-        for line in (str(one) for one in run.scenario.timeline if one.tick <= tick):
+        for line in (str(action) for action in run.scenario.timeline if action.tick <= tick):
             assert line in told.in_full() or not holds_without({line}), (line, told)
         judged += 1
     assert judged >= 10
@@ -216,9 +216,9 @@ def test_what_random_violations_blame_is_true_and_complete_by_replay():
 
 def violated_at(run, lines):
     cluster = run.cluster()
-    cluster.cancel_actions([one for one in run.scenario.timeline if str(one) in lines])
+    cluster.cancel_actions([action for action in run.scenario.timeline if str(action) in lines])
     events = (event for _ in range(cluster.ticks) for event in cluster.step())
-    return next((one.tick for one in events if isinstance(one, InvariantViolated)), None)
+    return next((event.tick for event in events if isinstance(event, InvariantViolated)), None)
 
 
 class Fragile(rs.Node):
@@ -239,6 +239,8 @@ class Fragile(rs.Node):
         return all(node.age < 10 for node in nodes)
 
 
-def test_an_exception_is_no_crash_that_puts_a_later_violation_outside_the_assumptions():
-    [verdict] = (one for one in rs.judge_run(rs.load(Fragile)) if one.name == "invariant")
+def test_exception_does_not_count_as_a_crash_that_exempts_a_later_violation():
+    [verdict] = (
+        verdict for verdict in rs.judge_run(rs.load(Fragile)) if verdict.name == "invariant"
+    )
     assert rs.run(Fragile).why(violated="invariant").tick == verdict.violated_at

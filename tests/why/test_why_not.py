@@ -38,7 +38,7 @@ class Unwelcoming(rs.Node):
         self.members.add(sender)
 
 
-def test_a_peer_that_never_joins_shows_who_handled_its_request_and_sent_nothing():
+def test_failed_join_is_explained_by_the_handler_that_sent_no_reply():
     state, end = WhyListed(2, 1).answer(played(Unwelcoming)).facts
     assert (state.is_listed, state.since) == (False, None)
     assert isinstance(end, TrailEnded)
@@ -71,7 +71,7 @@ def test_a_crashed_peer_that_stays_listed_shows_the_line_that_undid_its_removal(
     assert (removed.place.split(",")[0], added.place.split(",")[0]) == ("tick", "on_gossip")
 
 
-def test_a_request_to_join_that_is_cut_off_has_that_cut_as_its_cause():
+def test_cut_that_blocks_a_join_request_is_the_root_cause():
     told = WhyListed(1, 3).answer(run_of(f"{HEAD}AT 0 CUT FROM 3 TO OTHERS"))
     assert told.without == ("AT 0 CUT FROM 3 TO OTHERS",)
     assert any(step.part == "missing" and step.fact.fate == "cut off" for step in told.steps)
@@ -93,7 +93,7 @@ def test_a_key_that_is_not_repaired_shows_the_crash_and_that_nothing_was_sent():
     assert [step.tick for step in told.steps][:2] == [21, 30]
 
 
-def test_a_key_that_is_repaired_lacks_nowhere():
+def test_repaired_key_is_reported_as_missing_on_no_replica():
     told = WhyKey("tea").answer(run_of(f"{HEAD}AT 20 CREATE tea hot\nAT 30 FAIL REPLICAS 1 tea"))
     assert (told.facts[0].lacking, facts(told, NoCopySent)) == ([], [])
 
@@ -108,18 +108,18 @@ def test_a_key_that_is_repaired_lacks_nowhere():
         (WhyListed(1, 2, before=0), "peer 1 does not run"),
     ],
 )
-def test_a_question_about_nothing_is_refused(query, complaint):
+def test_question_about_an_invalid_key_or_peer_raises_query_error(query, complaint):
     with pytest.raises(QueryError, match=complaint):
         query.answer(run_of(f"{HEAD}AT 30 FAIL 3"))
 
 
-def test_an_incident_tells_which_operations_it_changed_and_blames_no_bystander():
+def test_why_incident_lists_only_the_operations_that_the_incident_changed():
     lines = "AT 20 CREATE tea hot VIA 1\nAT 30 PARTITION 1 UNTIL 50\nAT 31 READ tea VIA 1\n"
     rerun = run_of(f"{HEAD}AT 25 FAIL 2\n{lines}")
     assert [WhyIncident(tick).answer(rerun).facts[1].others for tick in (25, 30)] == [[], [2]]
 
 
-def test_the_run_without_a_crash_has_no_restart():
+def test_conf_without_a_crash_also_omits_the_restart():
     inputs = RunInputs(
         "", f"{HEAD}AT 30 FAIL 3\nAT 40 RESTART 3\nAT 50 FAIL 2", 1, ("AT 60 FAIL 4",)
     )
@@ -137,9 +137,11 @@ def test_the_run_without_a_crash_has_no_restart():
         ("CRUD_TEST: UPDATE\nKEYS: 3\nSINGLE_FAILURE: 1\nNODE: store", 0),
     ],
 )
-def test_the_run_without_a_fault_of_the_course_is_the_one_that_was_compared(test, place):
+def test_conf_without_a_course_fault_reproduces_the_rerun_without_the_fault(test, place):
     inputs = RunInputs("", f"MAX_NNB: 8\nTICKS: 240\n{test}\n", 3, ("AT 120 FAIL RANDOM",))
-    fault = [one for one in course_timeline(inputs.scenario, 3) if isinstance(one, Fault)][place]
+    fault = [action for action in course_timeline(inputs.scenario, 3) if isinstance(action, Fault)][
+        place
+    ]
     other = RunInputs.of(rs.load(conf_without(inputs, [str(fault)])))
     assert state_hash(other.play()) == state_hash(inputs.play(without=[fault]))
     assert state_hash(other.play()) != state_hash(inputs.play())
@@ -148,12 +150,12 @@ def test_the_run_without_a_fault_of_the_course_is_the_one_that_was_compared(test
 @pytest.mark.parametrize(
     "question", ["--listed 10 --by 1", "--incident 100", "--check single.accuracy"]
 )
-def test_the_shell_asks_them(question):
+def test_why_command_accepts_listed_incident_and_check(question):
     done = CliRunner().invoke(main, f"why singlefailure {question}")
     assert (done.exit_code, "Why d" in done.output) == (0, True)
 
 
-def test_python_asks_them():
+def test_run_why_accepts_key_listed_and_check():
     run = rs.run(f"{HEAD}AT 20 CREATE tea hot")
     assert (run.why(key="tea").key, run.why(listed=2, by=1).facts[0].is_listed) == ("tea", True)
     with pytest.raises(QueryError, match="it has no checks"):

@@ -42,7 +42,7 @@ def parent(client: FlaskClient) -> Json:
 @pytest.mark.parametrize(
     ("door", "more", "status"), [("actions", {}, 200), ("branches", {"tick": 30}, 201)]
 )
-def test_of_several_lines_all_are_injected_or_none(
+def test_several_action_lines_are_injected_atomically(
     client: FlaskClient, parent: Json, door: str, more: Json, status: int
 ) -> None:
     path, runs = f"/api/runs/{parent['id']}/{door}", read(client, "/api/runs")
@@ -68,7 +68,7 @@ def test_a_branch_equals_its_parent_up_to_its_tick(client: FlaskClient, parent: 
     assert read(client, f"/api/runs/{branch['id']}/snapshot") == then
 
 
-def test_a_longer_branch_goes_on_past_the_end(client: FlaskClient) -> None:
+def test_extended_branch_continues_past_the_end_of_its_parent(client: FlaskClient) -> None:
     text = "MAX_NNB: 4\nTICKS: 30\nAT 20 DROP 0.3\nAT 28 CREATE tea green\n"
     ended = post(client, "/api/runs", {"text": text, "tick": 30})
     path = f"/api/runs/{ended['id']}"
@@ -83,7 +83,7 @@ def test_a_longer_branch_goes_on_past_the_end(client: FlaskClient) -> None:
 
 
 @pytest.mark.slow
-def test_its_action_takes_effect_in_that_tick(client: FlaskClient, parent: Json) -> None:
+def test_branch_action_takes_effect_in_the_fork_tick(client: FlaskClient, parent: Json) -> None:
     branch = post(client, f"/api/runs/{parent['id']}/branches", {"tick": 20, "line": "restart 2"})
     assert branch["actions"] == ["AT 10 FAIL 2", "AT 20 RESTART 2"]
     assert branch["tick"] == 20
@@ -116,7 +116,7 @@ def test_equal_actions_give_the_same_run_id(client: FlaskClient, parent: Json) -
 
 
 @pytest.mark.slow
-def test_the_conf_of_a_run_gives_the_same_run(client: FlaskClient, parent: Json) -> None:
+def test_exported_conf_reproduces_the_run(client: FlaskClient, parent: Json) -> None:
     conf = client.get(f"/api/runs/{parent['id']}/run.conf")
     assert conf.content_type == "text/plain; charset=utf-8"
     lines = f"SEED: 5\nRULES: {NEWEST_RULES}\n# by hand\nAT 10 FAIL 2\nAT 20 FAIL 3\n"
@@ -170,34 +170,34 @@ def family_of(client: FlaskClient, run: str) -> list[tuple[str, str | None, int 
 def test_a_family_is_listed_by_age_with_its_root_first(client: FlaskClient, parent: Json) -> None:
     root = parent["id"]
     post(client, "/api/runs", {"text": SMALL, "paused": True})  # a stranger
-    one = branch_of(client, root, 20)
-    two = branch_of(client, root, 10)
-    child = branch_of(client, one, 15)
-    expected = [(root, None, None), (one, root, 20), (two, root, 10), (child, one, 15)]
-    assert [family_of(client, run) for run in (root, one, two, child)] == [expected] * 4
+    first = branch_of(client, root, 20)
+    second = branch_of(client, root, 10)
+    child = branch_of(client, first, 15)
+    expected = [(root, None, None), (first, root, 20), (second, root, 10), (child, first, 15)]
+    assert [family_of(client, run) for run in (root, first, second, child)] == [expected] * 4
 
 
 @pytest.mark.slow
-def test_when_its_parent_is_deleted_a_branch_gets_the_grandparent(
+def test_branch_is_attached_to_its_grandparent_when_its_parent_is_deleted(
     client: FlaskClient, parent: Json
 ) -> None:
     root = parent["id"]
-    one = branch_of(client, root, 20)
-    early, late = branch_of(client, one, 15), branch_of(client, one, 20)
-    client.delete(f"/api/runs/{one}")
+    middle = branch_of(client, root, 20)
+    early, late = branch_of(client, middle, 15), branch_of(client, middle, 20)
+    client.delete(f"/api/runs/{middle}")
     assert family_of(client, early) == [(root, None, None), (early, root, 15), (late, root, 20)]
     client.delete(f"/api/runs/{root}")
     assert family_of(client, early) == [(early, None, None)]
 
 
 @pytest.mark.slow
-def test_then_it_branches_off_at_the_earlier_of_both_ticks(
+def test_reattached_branch_forks_at_the_earlier_of_the_two_fork_ticks(
     client: FlaskClient, parent: Json
 ) -> None:
-    one = branch_of(client, parent["id"], 10)
-    post(client, f"/api/runs/{one}/step", {"ticks": 15}, 200)
-    late = branch_of(client, one, 22)
-    client.delete(f"/api/runs/{one}")
+    middle = branch_of(client, parent["id"], 10)
+    post(client, f"/api/runs/{middle}/step", {"ticks": 15}, 200)
+    late = branch_of(client, middle, 22)
+    client.delete(f"/api/runs/{middle}")
     assert family_of(client, late)[1:] == [(late, parent["id"], 10)]
 
 
@@ -208,7 +208,9 @@ def test_branches_are_restored_after_a_restart(tmp_path: Path) -> None:
         run = post(client, "/api/runs", {"text": SMALL, "paused": True, "tick": 9})["id"]
         body = {"tick": 5, "line": "FAIL 2", "label": "é"}
         branch = post(client, f"/api/runs/{run}/branches", body)
-        [_, snapshot] = [read(client, f"/api/runs/{one}/snapshot") for one in (run, branch["id"])]
+        [_, snapshot] = [
+            read(client, f"/api/runs/{run_id}/snapshot") for run_id in (run, branch["id"])
+        ]
     with application(config) as client:
         assert read(client, f"/api/runs/{branch['id']}") == branch
         assert read(client, f"/api/runs/{branch['id']}/snapshot") == snapshot
@@ -227,11 +229,13 @@ def test_a_run_can_be_labelled(client: FlaskClient, parent: Json) -> None:
 
 
 @pytest.mark.slow
-def test_a_run_is_a_lessons_by_its_field_until_a_user_names_it(client: FlaskClient) -> None:
+def test_lesson_flag_of_a_run_is_set_by_the_request_and_cleared_by_a_new_label(
+    client: FlaskClient,
+) -> None:
     body = {"text": SMALL, "paused": True, "label": "Lesson: gossip"}
     assert post(client, "/api/runs", body)["of_lesson"] is False
     path = f"/api/runs/{post(client, '/api/runs', body | {'of_lesson': True})['id']}"
-    assert [one["of_lesson"] for one in read(client, "/api/runs")] == [True, False]
+    assert [run["of_lesson"] for run in read(client, "/api/runs")] == [True, False]
     assert post(client, f"{path}/branches", {"tick": 0})["of_lesson"] is False
     client.patch(path, json={"label": "mine"})
     assert read(client, path)["of_lesson"] is False
@@ -250,7 +254,7 @@ def test_a_label_is_short_and_printable(client: FlaskClient, parent: Json, label
 
 
 @pytest.mark.parametrize("run", ["nobody", "log-nobody"])
-def test_an_unknown_run_has_no_branches(client: FlaskClient, run: str) -> None:
+def test_branch_requests_for_an_unknown_run_return_404(client: FlaskClient, run: str) -> None:
     assert client.get(f"/api/runs/{run}/family").status_code == 404
     assert client.post(f"/api/runs/{run}/branches", json={"tick": 0}).status_code == 404
     assert client.patch(f"/api/runs/{run}", json={"label": "x"}).status_code == 404
@@ -266,7 +270,7 @@ def crowded(tmp_path: Path) -> Iterator[FlaskClient]:
 
 
 @pytest.mark.slow
-def test_a_new_branch_is_never_stored_at_the_cost_of_its_parent(crowded: FlaskClient) -> None:
+def test_storing_a_branch_never_evicts_its_parent(crowded: FlaskClient) -> None:
     old = post(crowded, "/api/runs", {"text": SMALL, "paused": True})["id"]
     post(crowded, "/api/runs", {"text": SMALL, "paused": True})
     branch = branch_of(crowded, old, 0)

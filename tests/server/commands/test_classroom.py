@@ -49,7 +49,9 @@ def test_the_last_vote_of_each_phone_counts_and_survives_a_restart(tmp_path: Pat
         assert client.get(typed).json["results"][0]["votes"] == [1, 1]
 
 
-def test_the_answer_is_secret_until_the_vote_has_ended_for_good(client: FlaskClient) -> None:
+def test_right_answer_is_hidden_until_revealed_and_voting_then_stays_closed(
+    client: FlaskClient,
+) -> None:
     lecture = asking(client)
     early = vote(client, lecture, GUEST, 1)
     assert (early["poll"]["right"], early["because"], early["score"]) == (None, "", 0)
@@ -81,9 +83,9 @@ def test_phones_behind_one_address_all_wait_for_the_next_change(tmp_path: Path) 
             phone = client.application.test_client
             waiting = [pool.submit(phone().get, ballot, headers=who) for who in (GUEST, OTHER)]
             while client.get(lecture).json["phones"] < 2:
-                assert not any(one.done() for one in waiting)
+                assert not any(future.done() for future in waiting)
             show(client, lecture, revealed=True)
-            assert [one.result().json["poll"]["right"] for one in waiting] == [1, 1]
+            assert [future.result().json["poll"]["right"] for future in waiting] == [1, 1]
 
 
 @pytest.mark.slow
@@ -102,7 +104,7 @@ def test_a_shared_lesson_has_one_address_and_is_computed_once(
 
 
 @pytest.mark.slow
-def test_a_mistake_in_a_lesson_has_its_line_or_else_its_scene(client: FlaskClient) -> None:
+def test_lesson_error_names_its_line_or_else_its_scene(client: FlaskClient) -> None:
     def edit(file: object) -> Any:
         return client.post("/api/lessons/edit", json={"name": "mine", "file": file}).json
 

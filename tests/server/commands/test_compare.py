@@ -68,10 +68,13 @@ def test_a_branch_differs_after_the_tick_of_its_action(client: FlaskClient) -> N
 def test_a_comparison_is_symmetric(client: FlaskClient) -> None:
     a = start(client)
     b = branch(client, a, 50, "FAIL 2")
-    one, two = compare(client, a, b), compare(client, b, a)
-    assert one["differ_at"] == two["differ_at"]
-    assert (one["actions_a"], one["marks_a"]) == (two["actions_b"], two["marks_b"])
-    assert one["operations"][0]["a"] == two["operations"][0]["b"]
+    forward, backward = compare(client, a, b), compare(client, b, a)
+    assert forward["differ_at"] == backward["differ_at"]
+    assert (forward["actions_a"], forward["marks_a"]) == (
+        backward["actions_b"],
+        backward["marks_b"],
+    )
+    assert forward["operations"][0]["a"] == backward["operations"][0]["b"]
 
 
 @pytest.mark.slow
@@ -94,7 +97,7 @@ def test_an_action_without_effect_makes_no_difference(client: FlaskClient) -> No
 
 
 @pytest.mark.slow
-def test_the_first_difference_counts_even_if_they_meet_again(client: FlaskClient) -> None:
+def test_first_difference_is_reported_even_if_the_runs_converge_again(client: FlaskClient) -> None:
     quiet = "MAX_NNB: 1\nTICKS: 60\n"
     a = start(client, quiet, 60)
     b = branch(client, a, 20, "DROP 0.5 UNTIL 25", until=60)
@@ -162,7 +165,9 @@ def test_only_reached_ticks_have_a_hash(client: FlaskClient) -> None:
 
 
 @pytest.mark.slow
-def test_a_run_is_compared_with_itself_without_the_latest_clicks(client: FlaskClient) -> None:
+def test_run_can_be_compared_with_a_rerun_without_its_latest_injected_actions(
+    client: FlaskClient,
+) -> None:
     text = "MAX_NNB: 6\nTICKS: 90\nAT 30 CREATE a b\nAT 50 READ a\n"
     run = client.post("/api/runs", json={"text": text, "tick": 20, "paused": True}).json["id"]
     for line in ("FAIL 6", "FAIL REPLICAS 2 a"):
@@ -176,7 +181,7 @@ def test_a_run_is_compared_with_itself_without_the_latest_clicks(client: FlaskCl
 
 
 @pytest.mark.slow
-def test_a_preview_shows_what_a_run_would_and_stores_none(client: FlaskClient) -> None:
+def test_preview_matches_a_real_run_and_stores_no_run(client: FlaskClient) -> None:
     frame = client.post("/api/preview", json={"scenario": "crash", "tick": 90}).json
     assert client.get("/api/runs").json == []
     run = client.post("/api/runs", json={"scenario": "crash", "tick": 90, "paused": True}).json

@@ -28,7 +28,9 @@ def lines(client: FlaskClient, vary: dict[str, list[str]], seeds: int = 2) -> li
 
 
 @pytest.mark.slow
-def test_it_has_the_rows_of_the_sweep_seed_by_seed(shared_client: FlaskClient) -> None:
+def test_experiment_returns_the_same_rows_as_a_sweep_seed_by_seed(
+    shared_client: FlaskClient,
+) -> None:
     vary = {"FANOUT": ["1", "2"], "T_FAIL": ["3", "8"]}
     runs = [run for line in lines(shared_client, vary) for run in line["runs"]]
     values = {name.lower(): some for name, some in vary.items()}
@@ -37,7 +39,7 @@ def test_it_has_the_rows_of_the_sweep_seed_by_seed(shared_client: FlaskClient) -
     assert found == sorted(rows, key=lambda row: row[2])
 
 
-def test_a_setting_that_is_varied_in_vain_is_named_before_any_run(
+def test_experiment_warns_of_an_ineffective_setting_before_any_run(
     shared_client: FlaskClient,
 ) -> None:
     first, *others = lines(shared_client, {"MSG_DROP_PROB": ["0", "0.1"], "FANOUT": ["1", "2"]}, 1)
@@ -56,7 +58,7 @@ def test_a_setting_that_is_varied_in_vain_is_named_before_any_run(
         ({"FANOUT": ["1", "2"]}, 2501, "5,002 runs"),
     ],
 )
-def test_an_impossible_one_is_refused_before_any_run(
+def test_invalid_experiment_is_rejected_before_any_run(
     shared_client: FlaskClient, vary: dict[str, list[str]], seeds: int, says: str
 ) -> None:
     [problem] = lines(shared_client, vary, seeds)
@@ -64,7 +66,7 @@ def test_an_impossible_one_is_refused_before_any_run(
     assert says in problem["detail"]
 
 
-def test_one_that_ends_early_says_why(
+def test_experiment_that_ends_early_reports_the_reason(
     shared_client: FlaskClient, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def dying(*_: object, **__: object) -> Iterator[ExperimentProgress]:

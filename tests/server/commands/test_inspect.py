@@ -49,7 +49,9 @@ def test_messages_are_filtered_by_tick_layer_and_key(shared_client: FlaskClient,
         ("message=40m0", "gossip with the heartbeats of"),
     ],
 )
-def test_why(shared_client: FlaskClient, run: str, query: str, reason: str) -> None:
+def test_why_endpoint_explains_detections_operations_lists_and_messages(
+    shared_client: FlaskClient, run: str, query: str, reason: str
+) -> None:
     explanation = shared_client.get(f"{run}/why?{query}").json
     assert explanation is not None
     assert reason in explanation["answer"]
@@ -57,16 +59,18 @@ def test_why(shared_client: FlaskClient, run: str, query: str, reason: str) -> N
 
 
 @pytest.mark.slow
-def test_the_histories_of_keys(shared_client: FlaskClient, run: str) -> None:
+def test_consistency_endpoint_returns_key_histories_and_disturbances(
+    shared_client: FlaskClient, run: str
+) -> None:
     found = shared_client.get(f"{run}/consistency?tick=30&key=tea").json
     assert found is not None
     [tea] = found["keys"]
     assert (tea["key"], tea["operations"], tea["order"]) == ("tea", 1, [1])
     assert (tea["standing"], tea["checked"]) == ("open", 0)  # one confirmation shows nothing
-    assert [one["says"] for one in found["disturbances"]] == ["peer 3 is down"]
+    assert [disturbance["says"] for disturbance in found["disturbances"]] == ["peer 3 is down"]
     now = shared_client.get(f"{run}/consistency?key=milk").json
     assert now is not None
-    assert [one["key"] for one in now["keys"]] == ["milk", "tea"]
+    assert [history["key"] for history in now["keys"]] == ["milk", "tea"]
 
 
 @pytest.mark.parametrize(
@@ -93,7 +97,7 @@ def test_the_histories_of_keys(shared_client: FlaskClient, run: str) -> None:
         ("shiviz.log?from=99", 422, "has not been computed yet"),
     ],
 )
-def test_an_impossible_query_is_answered_with_a_sentence(
+def test_invalid_query_is_rejected_with_an_explanation(
     shared_client: FlaskClient, run: str, query: str, status: int, detail: str
 ) -> None:
     answer = shared_client.get(f"{run}/{query}")
@@ -102,13 +106,15 @@ def test_an_impossible_query_is_answered_with_a_sentence(
     assert detail in answer.json["detail"]  # type: ignore[index]
 
 
-def test_an_unknown_run_has_no_messages(shared_client: FlaskClient) -> None:
+def test_messages_and_why_of_an_unknown_run_return_404(shared_client: FlaskClient) -> None:
     assert shared_client.get("/api/runs/nobody/messages").status_code == 404
     assert shared_client.get("/api/runs/log-nobody/why?operation=1").status_code == 404
 
 
 @pytest.mark.slow
-def test_exports(shared_client: FlaskClient, run: str) -> None:
+def test_exports_have_the_right_media_type_and_tick_range(
+    shared_client: FlaskClient, run: str
+) -> None:
     for file, kind in (
         ("messages.csv", "text/csv"),
         ("operations.csv", "text/csv"),
@@ -140,9 +146,11 @@ def test_an_injected_action_can_be_a_root_cause(client: FlaskClient) -> None:
     assert "FAIL 5" not in explanation["other_run"]
 
 
-@pytest.mark.parametrize("file", ["dbg.log", *(one.file for one in FORMATS.values())])
+@pytest.mark.parametrize("file", ["dbg.log", *(export.file for export in FORMATS.values())])
 @pytest.mark.slow
-def test_a_run_that_is_not_over_is_exported_whole(shared_client: FlaskClient, file: str) -> None:
+def test_export_of_an_unfinished_run_covers_the_whole_run(
+    shared_client: FlaskClient, file: str
+) -> None:
     def exported(tick: int, query: str = "") -> str:
         run = shared_client.post("/api/runs", json={"text": TEXT, "paused": True, "tick": tick})
         text = shared_client.get(f"{run.location}/{file}{query}").text

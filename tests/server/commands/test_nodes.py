@@ -71,7 +71,9 @@ def past(client: FlaskClient, run: Any) -> str:
 
 
 def groups(client: FlaskClient) -> dict[str, str]:
-    return {one["name"]: one["group"] for one in client.get("/api/scenarios").get_json()}
+    return {
+        scenario["name"]: scenario["group"] for scenario in client.get("/api/scenarios").get_json()
+    }
 
 
 # --- save and see --------------------------------------------------------------------------------
@@ -86,7 +88,9 @@ def test_the_library_has_served_files_and_examples(served: FlaskClient) -> None:
 
 
 @pytest.mark.slow
-def test_a_run_is_renewed_with_its_tick_seed_and_actions(served: FlaskClient, file: Path) -> None:
+def test_renewed_run_uses_the_new_code_and_keeps_its_tick_seed_and_actions(
+    served: FlaskClient, file: Path
+) -> None:
     old = start(served, scenario="mood", seed=9)
     served.post(f"/api/runs/{old['id']}/actions", json={"line": "FAIL 2"})
     served.post(f"/api/runs/{old['id']}/step", json={"ticks": 5})
@@ -112,7 +116,9 @@ def test_a_new_scenario_drops_actions_that_do_not_fit(
 
 
 @pytest.mark.slow
-def test_a_name_without_a_digest_means_todays_code(served: FlaskClient, file: Path) -> None:
+def test_node_name_without_a_digest_refers_to_the_latest_code(
+    served: FlaskClient, file: Path
+) -> None:
     old = start(served, text=NAMING)
     save(file, "calm", "cheerful")
     assert "cheerful" in past(served, start(served, text=NAMING))
@@ -132,7 +138,9 @@ def test_a_file_that_does_not_load_keeps_its_last_version(served: FlaskClient, f
 
 @pytest.mark.slow
 @pytest.mark.parametrize("line", ["", "NODE: mood@000000000000"])
-def test_a_conf_is_played_with_the_node_and_hides_no_shipped_one(file: Path, line: str) -> None:
+def test_served_conf_runs_the_served_node_and_hides_no_shipped_scenario(
+    file: Path, line: str
+) -> None:
     conf = file.with_name("read.conf")
     conf.write_text(f"MAX_NNB: 5\n{line}", encoding="utf-8")
     with server_of(file, files=(conf, file)) as client:
@@ -195,7 +203,7 @@ def test_an_old_run_keeps_its_code_after_a_restart_and_may_print(file: Path) -> 
 
 
 @pytest.mark.slow
-def test_an_exercise_without_its_file_says_what_to_do(served: FlaskClient) -> None:
+def test_checking_an_exercise_without_its_file_suggests_ringscope_new(served: FlaskClient) -> None:
     answer = served.post("/api/exercises/write-store/check", json={"step": 1})
     assert answer.status_code == 409
     assert "ringscope new store" in answer.text
@@ -226,7 +234,7 @@ def test_no_request_executes_code(file: Path, monkeypatch: pytest.MonkeyPatch) -
 
 @pytest.mark.slow
 @pytest.mark.parametrize("how", [{"public": PUBLIC}, {"host": "0.0.0.0", "token": "secret"}])
-def test_a_public_server_offers_no_node_not_even_of_earlier_runs(file: Path, how: Any) -> None:
+def test_public_server_offers_no_nodes_even_for_earlier_runs(file: Path, how: Any) -> None:
     with server_of(file, files=(file,)) as client:
         old = start(client, scenario="mood")
     with server_of(file, **how) as client:
@@ -257,7 +265,7 @@ def test_a_public_server_and_its_workers_offer_just_the_nodes_of_a_folder(file: 
 
 
 @pytest.mark.slow
-def test_saving_a_helper_reloads_its_node_and_old_runs_keep_theirs(file: Path) -> None:
+def test_saving_a_helper_module_reloads_its_node_and_old_runs_keep_their_code(file: Path) -> None:
     save(file, '"calm"', "__import__('words').MOOD")
     save(file, "class", "import words\nclass")
     helper = file.with_name("words.py")

@@ -190,7 +190,7 @@ def test_the_grade_has_a_note_about_injected_actions(client: FlaskClient) -> Non
 
 
 @pytest.mark.slow
-def test_plots_are_figures(client: FlaskClient) -> None:
+def test_plot_endpoint_returns_a_figure_as_json(client: FlaskClient) -> None:
     run = start(client)
     step(client, run, 5)
     figure = client.get(f"/api/runs/{run.id}/plots/traffic").json
@@ -293,7 +293,7 @@ def test_invalid_json_is_explained(client: FlaskClient) -> None:
     assert problem(answer)["detail"].startswith("The body is not JSON: ")
 
 
-def test_a_body_beyond_the_limit_is_a_problem(tmp_path: Path) -> None:
+def test_body_over_the_size_limit_returns_413(tmp_path: Path) -> None:
     with application(Config(tmp_path, limits=ServerLimits(upload=100))) as client:
         answer = client.post("/api/scenarios?name=x", data="#" * 101, content_type="text/plain")
         assert answer.status_code == 413
@@ -301,7 +301,7 @@ def test_a_body_beyond_the_limit_is_a_problem(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_an_unexpected_exception_is_a_problem_without_details(
+def test_unexpected_exception_returns_an_error_without_internal_details(
     client: FlaskClient, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     def all_runs(self: object, guest: str) -> None:
@@ -396,7 +396,7 @@ def _refs(value: object) -> list[str]:
 
 
 @pytest.mark.slow
-def test_the_page_of_the_document_needs_no_network(client: FlaskClient) -> None:
+def test_swagger_page_needs_no_network(client: FlaskClient) -> None:
     page = client.get("/openapi/swagger").text
     assert "//" not in page.replace("// Begin", "").replace("// End", "")
     for file in ("js/swagger-ui-bundle.js", "css/swagger-ui.css"):

@@ -18,7 +18,7 @@ def start(client: FlaskClient, text: str) -> str:
 
 
 @pytest.mark.slow
-def test_it_is_a_download(
+def test_saved_page_is_sent_as_an_html_attachment(
     client: FlaskClient, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (tmp_path / "offline").mkdir()
@@ -33,14 +33,14 @@ def test_it_is_a_download(
 
 
 @pytest.mark.slow
-def test_a_run_that_is_too_large_is_refused(client: FlaskClient) -> None:
+def test_saved_page_is_refused_for_a_run_with_too_many_peers(client: FlaskClient) -> None:
     answer = client.get(start(client, "MAX_NNB: 65\nTICKS: 60\n"))
     assert answer.status_code == 422
     assert "at most 64" in answer.json["detail"]  # type: ignore[index]
 
 
 @pytest.mark.slow
-def test_without_a_built_page_there_is_a_hint(
+def test_saving_a_page_without_a_built_frontend_gives_a_hint(
     client: FlaskClient, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(tasks, "saved_page", partial(saved_page, static=tmp_path))
@@ -58,7 +58,7 @@ def test_without_a_built_page_there_is_a_hint(
         ("MAX_NNB: 20\nTICKS: 5001\n", "", "25 paused 0"),
     ],
 )
-def test_it_has_the_whole_run_if_that_fits(
+def test_saved_page_contains_the_whole_run_unless_the_run_is_too_long(
     client: FlaskClient, monkeypatch: pytest.MonkeyPatch, text: str, query: str, saved: str
 ) -> None:
     def summary(run: SavedRun) -> str:

@@ -29,7 +29,7 @@ TAKERS = {
     "hunts": {"seconds": 0.01},
 }
 takers = pytest.mark.parametrize(
-    "path", [pytest.param(one, marks=[pytest.mark.slow] * (one == "hunts")) for one in TAKERS]
+    "path", [pytest.param(path, marks=[pytest.mark.slow] * (path == "hunts")) for path in TAKERS]
 )
 
 
@@ -37,9 +37,9 @@ takers = pytest.mark.parametrize(
 def api(tmp_path_factory):
     with application(
         Config(tmp_path_factory.mktemp("choice"), limits=ServerLimits(hunts=9))
-    ) as one:
-        one.post("/api/scenarios", json={"name": "mine", "text": CONF})
-        yield one
+    ) as client:
+        client.post("/api/scenarios", json={"name": "mine", "text": CONF})
+        yield client
 
 
 def file(text, name="mine.conf"):
@@ -49,7 +49,7 @@ def file(text, name="mine.conf"):
 def ways(path, text):
     """The arguments of Flask's client for each way to send `text` under the name `mine`."""
     fields = TAKERS[path] | {"name": "mine"}
-    texts = {name: one if name == "name" else json.dumps(one) for name, one in fields.items()}
+    texts = {name: value if name == "name" else json.dumps(value) for name, value in fields.items()}
     yield {"json": fields | {"text": text}}
     yield {"data": texts | {"text": text}}
     yield {"data": texts | {"file": file(text, "other.conf")}}
@@ -58,8 +58,8 @@ def ways(path, text):
         yield {"data": text, "content_type": media, "query_string": texts}
 
 
-def test_these_are_all_requests_that_take_a_scenario():
-    taking = {one.path for one in ROUTES if {"scenario", "text"} <= one.in_query}
+def test_list_of_routes_that_accept_a_scenario_is_complete():
+    taking = {route.path for route in ROUTES if {"scenario", "text"} <= route.in_query}
     assert taking == {f"/api/{path}" for path in TAKERS}
 
 
@@ -79,7 +79,7 @@ def test_a_scenario_is_taken_as_text_as_file_and_by_name(api, path):
 
 @pytest.mark.slow
 @takers
-def test_stripped_line_ends_are_refused_with_the_cure(api, path):
+def test_scenario_with_stripped_line_ends_is_rejected_with_a_data_binary_hint(api, path):
     for way in ways(path, CONF.replace("\n", "")):
         answer = api.post(f"/api/{path}", buffered=True, **way)
         assert answer.status_code == (200 if path == "scenarios/check" else 422)
@@ -104,7 +104,7 @@ def test_only_lines_that_run_together_count_as_stripped(text, is_stripped):
 
 
 @pytest.mark.slow
-def test_the_course_s_files_are_uploaded_and_graded_by_their_names(client):
+def test_course_files_are_uploaded_and_graded_by_name(client):
     for name in COURSE_SCENARIOS:
         text = shipped()[name].read_text("utf-8").replace("\n", "\r\n" if "ea" in name else "\n")
         stored = client.post("/api/scenarios", data={"file": file(text, f"{name}.conf")})
@@ -116,7 +116,7 @@ def test_the_course_s_files_are_uploaded_and_graded_by_their_names(client):
 
 
 @pytest.mark.slow
-def test_an_upload_hides_a_shipped_scenario_but_leaves_the_course_s_grade_alone(client):
+def test_upload_hides_a_shipped_scenario_but_does_not_affect_the_course_grading(client):
     own = client.post("/api/scenarios", data={"file": file(CONF, "read.conf")}).json
     assert client.get("/api/scenarios/read").json == own
     [report] = client.post(f"/api/grade?wait={PATIENCE}").json["reports"]
@@ -140,7 +140,7 @@ CREATE = "MAX_NNB: 10\nCRUD_TEST: CREATE\nKEYS: 20\nTICKS: 200\n"
         ("MAX_NNB: 1\nTICKS: 90\nAT 40 CREATE a b\nAT 50 FAIL 1\nAT 60 RESTART 1\n", "failed"),
     ],
 )
-def test_json_junit_and_shell_give_one_verdict(api, tmp_path, text, verdict):
+def test_json_junit_and_cli_give_the_same_verdict(api, tmp_path, text, verdict):
     grading = api.post("/api/grade", json={"text": text, "wait": PATIENCE}).json
     root = ElementTree.fromstring(api.get(f"/api/grade/{grading['job']}/junit.xml").text)
     (conf := tmp_path / "mine.conf").write_text(text)
@@ -151,9 +151,9 @@ def test_json_junit_and_shell_give_one_verdict(api, tmp_path, text, verdict):
     assert (root.get("failures") == "0") == (shell.exit_code == 0) == (verdict == "passed")
 
 
-def test_the_api_lists_its_requests_and_wrong_ones_lead_there(api):
+def test_api_root_lists_all_requests_and_errors_point_to_the_list(api):
     assert len(api.get("/api").json["requests"]) == len(api.get("/api/").json["requests"])
-    fields = {one["request"]: one["fields"] for one in api.get("/api").json["requests"]}
+    fields = {entry["request"]: entry["fields"] for entry in api.get("/api").json["requests"]}
     assert {"file", "scenario", "text"} <= {*fields["POST /api/grade"].split(", ")}
     assert "GET /api lists" in api.get("/api/upload").json["detail"]
     assert "GET /api lists" in api.get("/api/grade").json["detail"]

@@ -19,7 +19,7 @@ def check(client: FlaskClient, text: str) -> dict[str, Any]:
 
 
 def problems(client: FlaskClient, text: str) -> list[tuple[int | None, str]]:
-    return [(one["line"], one["message"]) for one in check(client, text)["problems"]]
+    return [(problem["line"], problem["message"]) for problem in check(client, text)["problems"]]
 
 
 @pytest.mark.slow
@@ -77,13 +77,13 @@ def test_any_text_is_checked_without_an_exception(
 ) -> None:
     checked = check(client, text)
     assert checked["run_id"] == ""
-    assert any(one["line"] == line and reason in one["message"] for one in checked["problems"]), (
-        checked
-    )
+    assert any(
+        problem["line"] == line and reason in problem["message"] for problem in checked["problems"]
+    ), checked
 
 
 @pytest.mark.slow
-def test_the_words_are_explained(client: FlaskClient) -> None:
+def test_words_endpoint_describes_scenario_keys_and_verbs(client: FlaskClient) -> None:
     words = {word["word"]: word for word in client.get("/api/words").json or ()}
     assert words["T_FAIL"]["kind"] == "key"
     assert words["FAIL"]["kind"] == "verb"
@@ -106,7 +106,7 @@ def test_the_faults_are_listed_with_their_parameters(client: FlaskClient) -> Non
 
 
 @pytest.mark.slow
-def test_the_list_has_all_lessons_in_order(client: FlaskClient) -> None:
+def test_lessons_endpoint_lists_all_lessons_in_order(client: FlaskClient) -> None:
     listed = client.get("/api/lessons").get_json()
     assert [info["name"] for info in listed] == list(ORDER)
     assert all(info["minutes"] and info["steps"] and info["summary"] for info in listed)
@@ -121,7 +121,7 @@ def test_a_lesson_comes_with_its_scenario_and_its_answers(client: FlaskClient) -
 
 
 @pytest.mark.slow
-def test_its_scenario_can_be_run(client: FlaskClient) -> None:
+def test_scenario_of_a_lesson_can_be_run(client: FlaskClient) -> None:
     lesson = client.get("/api/lessons/crash").get_json()
     tick = lesson["steps"][0]["tick"]
     body = {"text": lesson["conf"], "name": "crash", "tick": tick, "paused": True}
@@ -130,7 +130,7 @@ def test_its_scenario_can_be_run(client: FlaskClient) -> None:
 
 
 @pytest.mark.slow
-def test_an_unknown_lesson_is_answered_with_all_names(client: FlaskClient) -> None:
+def test_unknown_lesson_returns_404_with_the_known_names(client: FlaskClient) -> None:
     answer = client.get("/api/lessons/nothing")
     assert answer.status_code == 404
     assert "quorum-lost" in answer.get_json()["detail"]
@@ -161,7 +161,7 @@ def test_errors_in_a_lesson_have_their_line(client: FlaskClient) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("path", ["scenarios", "scenarios/check", "runs"])
-def test_a_scenario_that_is_sent_gets_its_notes(client: FlaskClient, path: str) -> None:
+def test_response_to_a_posted_scenario_includes_its_notes(client: FlaskClient, path: str) -> None:
     def notes(line: str) -> list[str]:
         answer = client.post(f"/api/{path}", json={"name": "mine", "text": f"MAX_NNB: 5\n{line}"})
         return [note[:13] for note in answer.json["notes"]]

@@ -90,7 +90,7 @@ def test_changed_name_is_noted_and_replaces_no_upload(
     assert "renamed" in upload(client, first, conf(20), "recognize").json["notes"][0]
 
 
-def test_name_that_release_0_11_gave_an_upload_still_finds_it(client: FlaskClient) -> None:
+def test_upload_is_still_found_by_its_name_from_release_0_11(client: FlaskClient) -> None:
     upload(client, "my own.conf", conf(20))
     assert client.get("/api/scenarios/my-own").json["name"] == "my own"  # type: ignore[index]
     upload(client, "my-own.conf", conf(21))
@@ -121,7 +121,9 @@ def test_run_keeps_its_name_in_its_recording_and_lesson(
 
 
 @given(st.lists(st.text(max_size=30) | st.sampled_from([".py", ".conf", ".", " ", "-", "\u0308"])))
-def test_clean_name_is_stable_and_has_only_signs_that_windows_takes(pieces: list[str]) -> None:
+def test_clean_name_is_idempotent_and_uses_only_characters_valid_on_windows(
+    pieces: list[str],
+) -> None:
     name = clean_name("".join(pieces))
     assert clean_name(name) == name
     assert 0 < len(name) <= 64

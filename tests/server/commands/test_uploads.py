@@ -28,7 +28,7 @@ def send(client: FlaskClient, path: str, name: str, data: bytes) -> Any:
 
 @pytest.mark.slow
 @encodings
-def test_a_scenario_is_the_same_everywhere_and_a_guess_is_said(
+def test_scenario_is_read_in_any_encoding_and_a_guessed_encoding_is_reported(
     encoding: str, client: FlaskClient, tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     name, data = "my own.CONF.txt", CONF.encode(encoding)
@@ -45,7 +45,7 @@ def test_a_scenario_is_the_same_everywhere_and_a_guess_is_said(
 
 @pytest.mark.slow
 @encodings
-def test_so_is_a_lesson(encoding: str, client: FlaskClient, tmp_path: Path) -> None:
+def test_lesson_is_read_in_any_encoding(encoding: str, client: FlaskClient, tmp_path: Path) -> None:
     clean = next(iter(lesson_files().values()))
     text = "# café\n" + clean.read_text("utf-8")
     data = COPIES["cat -n"](text).encode(encoding)
@@ -56,7 +56,9 @@ def test_so_is_a_lesson(encoding: str, client: FlaskClient, tmp_path: Path) -> N
 
 @pytest.mark.slow
 @encodings
-def test_so_are_recordings_nodes_and_tokens(encoding: str, tmp_path: Path) -> None:
+def test_recordings_nodes_and_tokens_are_read_in_any_encoding(
+    encoding: str, tmp_path: Path
+) -> None:
     conf = written(tmp_path, {"a.conf": CONF}) / "a.conf"
     CliRunner().invoke(main, ["run", str(conf), "--out", str(tmp_path / "out")])
     [clean] = tmp_path.rglob("events.jsonl")
@@ -68,7 +70,9 @@ def test_so_are_recordings_nodes_and_tokens(encoding: str, tmp_path: Path) -> No
 
 
 @pytest.mark.slow
-def test_a_file_of_another_kind_is_named(client: FlaskClient, tmp_path: Path) -> None:
+def test_error_for_a_file_of_the_wrong_type_names_the_type(
+    client: FlaskClient, tmp_path: Path
+) -> None:
     assert "a PDF" in send(client, "scenarios", "a.conf", b"%PDF-1.7").json["detail"]
     assert "a PDF" in send(client, "recognize", "a.conf", b"%PDF-1.7").json["error"]
     with pytest.raises(ScenarioError, match="a log, not a scenario; use `ringscope grade-log`"):

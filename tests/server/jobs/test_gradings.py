@@ -44,7 +44,7 @@ def conf(name: str, text: str = CREATE) -> dict[str, Any]:
 
 
 @pytest.mark.slow
-def test_the_course_s_seven_scenarios_are_graded_within_one_request(client: FlaskClient) -> None:
+def test_all_seven_course_scenarios_are_graded_within_one_request(client: FlaskClient) -> None:
     answer = client.post(f"/api/grade?wait={PATIENCE}")
     assert answer.status_code == 200
     grading = msgspec.convert(answer.json, Grading)
@@ -55,7 +55,7 @@ def test_the_course_s_seven_scenarios_are_graded_within_one_request(client: Flas
 
 
 @pytest.mark.slow
-def test_files_are_graded_over_seeds(client: FlaskClient) -> None:
+def test_uploaded_files_are_graded_for_a_range_of_seeds(client: FlaskClient) -> None:
     files = {"file": [(io.BytesIO(CREATE.encode()), f"{name}.conf") for name in ("one", "two")]}
     answer = client.post(f"/api/grade?seeds=3-5&wait={PATIENCE}", data=files)
     grading = msgspec.convert(answer.json, Grading)
@@ -73,7 +73,7 @@ def test_files_are_graded_over_seeds(client: FlaskClient) -> None:
         (CREATE, "7-8", "7-8"),
     ],
 )
-def test_the_default_seed_is_that_of_the_scenario(
+def test_grading_uses_the_scenario_seed_by_default(
     time: VirtualTime, tmp_path: Path, conf: str, seeds: str | None, graded: str
 ) -> None:
     storage = Storage(tmp_path)
@@ -114,7 +114,7 @@ def test_a_long_grading_is_a_job_with_progress(one_job: FlaskClient) -> None:
 
 
 @pytest.mark.slow
-def test_a_request_can_wait_for_the_end(one_job: FlaskClient) -> None:
+def test_grading_request_can_wait_for_the_result(one_job: FlaskClient) -> None:
     answer = one_job.post(f"/api/grade?seeds=1-3&wait={PATIENCE}", json={"scenarios": [conf("x")]})
     assert answer.status_code == 200
     assert (answer.json["state"], len(answer.json["reports"])) == ("done", 3)  # type: ignore[index]
@@ -159,7 +159,7 @@ def test_a_cancelled_job_makes_room_for_another(one_job: FlaskClient) -> None:
     assert ended(one_job, next_job.json["job"]).state == "done"  # type: ignore[index]
 
 
-def test_a_grading_has_failed_after_its_server_was_killed(
+def test_grading_is_marked_as_failed_after_its_server_was_killed(
     time: VirtualTime, tmp_path: Path
 ) -> None:
     def opened() -> tuple[Storage, GradingJobs]:
@@ -192,7 +192,9 @@ def test_a_grading_fails_when_its_worker_dies(
 
 
 @pytest.mark.slow
-def test_two_scenarios_of_one_test_have_cases_with_different_names(one_job: FlaskClient) -> None:
+def test_junit_case_names_are_unique_for_two_scenarios_of_the_same_test(
+    one_job: FlaskClient,
+) -> None:
     answer = one_job.post("/api/grade/junit.xml", json={"scenarios": [conf("ann"), conf("bob")]})
     names = [case.attrib["name"] for case in ElementTree.fromstring(answer.text).iter("testcase")]
     assert len({*names}) == len(names)

@@ -97,7 +97,7 @@ def test_cancelling_keeps_the_run_that_is_being_shrunk() -> None:
 
 
 @pytest.mark.slow
-def test_it_searches_under_the_given_rules(client: FlaskClient) -> None:
+def test_search_uses_the_requested_rules_version(client: FlaskClient) -> None:
     job = start(client, rules=6, faults=["growth"]).job
     found = poll(lambda hunt: bool(hunt.findings), client, job).findings[0]
     client.delete(f"/api/hunts/{job}")
@@ -105,7 +105,7 @@ def test_it_searches_under_the_given_rules(client: FlaskClient) -> None:
 
 
 @pytest.mark.slow
-def test_a_search_says_what_it_has_checked_and_what_is_lacking(client: FlaskClient) -> None:
+def test_search_reports_its_coverage_and_the_unchecked_properties(client: FlaskClient) -> None:
     outside = "NODE: chord\nMAX_NNB: 4\nTICKS: 40\nAT 0 DROP 0.5\n"
     hunt = poll(has_ended, client, start(client, text=outside, seconds=0.1).job)
     assert "eventually" in hunt.lacking
@@ -113,13 +113,13 @@ def test_a_search_says_what_it_has_checked_and_what_is_lacking(client: FlaskClie
 
 
 @pytest.mark.slow
-def test_it_ends_when_its_time_is_over(client: FlaskClient) -> None:
+def test_search_ends_at_its_time_limit(client: FlaskClient) -> None:
     job = start(client, seconds=0.1).job
     assert poll(has_ended, client, job).state == "done"
 
 
 @pytest.mark.slow
-def test_it_is_cancelled_when_no_client_requests_its_state(hurried: FlaskClient) -> None:
+def test_search_is_cancelled_when_no_client_requests_its_state(hurried: FlaskClient) -> None:
     job = start(hurried).job
     # A request for its state would keep the search alive.
     running = hurried.application.extensions["ringscope"].hunts._running

@@ -74,14 +74,14 @@ def test_cancelling_an_unknown_job_is_an_error(jobs):
         jobs.cancel("a")
 
 
-def test_a_bug_fails_the_job_and_is_not_hidden(jobs, time):
+def test_unexpected_exception_fails_the_job_and_is_raised_again(jobs, time):
     jobs.start([1, ZeroDivisionError()])
     with pytest.raises(ZeroDivisionError):
         time.run()
     assert ending(jobs) == ("failed", 1, INTERNAL_ERROR.detail)
 
 
-def test_a_job_is_cancelled_when_its_client_has_gone_and_stays_so(jobs, time):
+def test_job_is_cancelled_permanently_when_its_client_disconnects(jobs, time):
     jobs.start([1, 2])
     with pytest.raises(ClientDisconnectedError):
         jobs.wait("a", 10, wanted=lambda: False)

@@ -58,8 +58,8 @@ def graded(client: FlaskClient, *files: tuple[str, bytes], **fields: str) -> Log
 
 
 def only(grading: LogGrading) -> LogSetGrade:
-    [one] = grading.sets
-    return one
+    [log_set] = grading.sets
+    return log_set
 
 
 def zipped(*files: tuple[str, bytes]) -> bytes:
@@ -88,26 +88,26 @@ def replay_of(grading: LogGrading) -> str:
 @pytest.mark.slow
 def test_a_submission_is_graded_by_both_rubrics(shared_client: FlaskClient) -> None:
     names = ("create", "delete", "read", "update")
-    one = only(graded(shared_client, *((f"{name}.log", correct_log(name)) for name in names)))
-    assert one.kind == "mp2"
-    assert one.error is None
-    assert one.official
-    assert one.strict
-    assert (one.official.total, one.official.max) == (90, 90)
-    assert one.strict.total == one.strict.max
-    assert [log.test for log in one.logs] == [*names]
-    assert all(log.replay and log.lines > 500 and not log.unread for log in one.logs)
+    log_set = only(graded(shared_client, *((f"{name}.log", correct_log(name)) for name in names)))
+    assert log_set.kind == "mp2"
+    assert log_set.error is None
+    assert log_set.official
+    assert log_set.strict
+    assert (log_set.official.total, log_set.official.max) == (90, 90)
+    assert log_set.strict.total == log_set.strict.max
+    assert [log.test for log in log_set.logs] == [*names]
+    assert all(log.replay and log.lines > 500 and not log.unread for log in log_set.logs)
 
 
 def test_a_lost_point_is_explained_with_its_lines(shared_client: FlaskClient) -> None:
     log = correct_log("read").replace(b"coordinator: read success", b"coordinator: raed success")
-    one = only(graded(shared_client, ("read.log", log), rubric="official"))
-    assert one.strict is None
-    assert one.official
-    [lost, *_] = [check for check in one.official.checks if not check.passed]
+    log_set = only(graded(shared_client, ("read.log", log), rubric="official"))
+    assert log_set.strict is None
+    assert log_set.official
+    [lost, *_] = [check for check in log_set.official.checks if not check.passed]
     assert lost.explanation
     assert lost.explanation.causes
-    assert one.logs[0].unread > 0
+    assert log_set.logs[0].unread > 0
 
 
 @pytest.mark.slow
@@ -115,21 +115,23 @@ def test_a_log_without_a_known_name_is_graded_as_the_likeliest_scenario(
     shared_client: FlaskClient,
 ) -> None:
     for name in ("delete", "multifailure"):
-        one = only(graded(shared_client, ("dbg.log", correct_log(name))))
-        assert [log.test for log in one.logs] == [name]
-        assert f"graded as {name}" in one.notes[0]
+        log_set = only(graded(shared_client, ("dbg.log", correct_log(name))))
+        assert [log.test for log in log_set.logs] == [name]
+        assert f"graded as {name}" in log_set.notes[0]
 
 
 def test_a_given_scenario_overrides_the_guess(shared_client: FlaskClient) -> None:
     conf = "msgdropsinglefailure"
-    one = only(graded(shared_client, ("dbg.log", correct_log("singlefailure")), conf=conf))
-    assert [log.test for log in one.logs] == [conf]
-    assert not one.notes
+    log_set = only(graded(shared_client, ("dbg.log", correct_log("singlefailure")), conf=conf))
+    assert [log.test for log in log_set.logs] == [conf]
+    assert not log_set.notes
 
 
 def test_a_missing_log_has_no_replay(shared_client: FlaskClient) -> None:
-    one = only(graded(shared_client, ("a/create.log", correct_log("create")), ("a/read.log", b"")))
-    found = {log.test: (log.replay is not None, log.why) for log in one.logs}
+    log_set = only(
+        graded(shared_client, ("a/create.log", correct_log("create")), ("a/read.log", b""))
+    )
+    found = {log.test: (log.replay is not None, log.why) for log in log_set.logs}
     assert found["create"] == (True, "")
     assert found["delete"] == (False, "there is no such log")
     assert found["read"] == (False, "the log has no line about a peer")
@@ -143,7 +145,7 @@ def test_a_zip_may_contain_many_submissions(shared_client: FlaskClient) -> None:
         ("class/eve/notes.txt", b"hello"),
     )
     grading = graded(shared_client, ("class.zip", packed))
-    assert [one.path for one in grading.sets] == ["class/ann", "class/bob", "class/eve"]
+    assert [log_set.path for log_set in grading.sets] == ["class/ann", "class/bob", "class/eve"]
     assert grading.sets[2].error
     assert not grading.sets[2].logs
 
@@ -154,7 +156,7 @@ def test_a_folder_may_be_uploaded_as_single_files(shared_client: FlaskClient) ->
         ("class/ann/create.log", correct_log("create")),
         ("class/bob/create.log", correct_log("create")),
     )
-    assert [one.path for one in grading.sets] == ["class/ann", "class/bob"]
+    assert [log_set.path for log_set in grading.sets] == ["class/ann", "class/bob"]
 
 
 def test_a_grading_can_be_read_again_until_it_is_deleted(shared_client: FlaskClient) -> None:
@@ -204,9 +206,11 @@ def test_a_replay_shows_the_grade_of_its_log(
     grade = shared_client.get(f"/api/runs/{replay_of(read_log)}/grade?tick=5").json
     shown = msgspec.convert(grade, RunGrade)
     assert shown.final
-    expected = {one.id: one.expected_failures for one in shown.mp2.checks if one.expected_failures}
+    expected = {
+        check.id: check.expected_failures for check in shown.mp2.checks if check.expected_failures
+    }
     assert expected == {"read.3.1": [103], "read.5": [106]}
-    checks = [msgspec.structs.replace(one, expected_failures=[]) for one in shown.mp2.checks]
+    checks = [msgspec.structs.replace(check, expected_failures=[]) for check in shown.mp2.checks]
     assert checks == only(read_log).official.checks
     assert shown.note
 
@@ -248,7 +252,7 @@ def test_an_unknown_replay_is_not_found(shared_client: FlaskClient) -> None:
 # --- lines ----------------------------------------------------------------------------------------
 
 
-def test_lines_are_numbered_as_in_the_file(
+def test_log_lines_are_numbered_as_in_the_uploaded_file(
     shared_client: FlaskClient, read_log: LogGrading
 ) -> None:
     log = correct_log("read").decode().split("\n")
@@ -302,19 +306,19 @@ def test_lines_in_all_chunks_of_a_long_log_can_be_read(shared_client: FlaskClien
 def test_strange_logs_are_graded_without_an_error(
     shared_client: FlaskClient, content: bytes
 ) -> None:
-    one = only(graded(shared_client, ("read.log", content)))
-    assert one.official
-    assert one.official.total == 0
-    for log in one.logs:
+    log_set = only(graded(shared_client, ("read.log", content)))
+    assert log_set.official
+    assert log_set.official.total == 0
+    for log in log_set.logs:
         if log.replay:
             assert shared_client.get(f"/api/runs/{log.replay}/snapshot").status_code == 200
             assert shared_client.get(f"/api/runs/{log.replay}/history").status_code == 200
 
 
 def test_an_upload_without_a_usable_log_is_explained(shared_client: FlaskClient) -> None:
-    one = only(graded(shared_client, ("dbg.log", b"hello\n")))
-    assert one.error
-    assert "does not name" in one.error
+    log_set = only(graded(shared_client, ("dbg.log", b"hello\n")))
+    assert log_set.error
+    assert "does not name" in log_set.error
 
 
 @pytest.mark.parametrize(
@@ -410,9 +414,9 @@ def test_an_upload_beyond_the_limits_is_rejected_or_stored_in_part(tmp_path: Pat
 @pytest.mark.slow
 def test_a_grading_that_takes_too_long_ends_with_a_reason(tmp_path: Path) -> None:
     with application(limited(tmp_path, log_seconds=0.0)) as client:
-        one = only(graded(client, ("read.log", correct_log("read"))))
-        assert one.error
-        assert "not graded" in one.error
+        log_set = only(graded(client, ("read.log", correct_log("read"))))
+        assert log_set.error
+        assert "not graded" in log_set.error
 
 
 def log_with_an_endless_expression() -> bytes:
@@ -434,7 +438,7 @@ def test_a_worker_process_stops_grading_a_hostile_regular_expression(tmp_path: P
 
 
 @pytest.mark.slow
-def test_a_hostile_regular_expression_ends_only_its_own_grading(
+def test_slow_regular_expression_in_one_submission_does_not_affect_the_others(
     client: FlaskClient, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     hostile, correct = log_with_an_endless_expression(), correct_log("create")
@@ -455,11 +459,11 @@ def test_concurrent_uploads_wait_for_each_other(tmp_path: Path) -> None:
     with application(limited(tmp_path, log_jobs=1, log_wait=PATIENCE)) as client:
         app = client.application
 
-        def one(_: int) -> str:
+        def grade_once(_: int) -> str:
             return graded(app.test_client(), ("create.log", correct_log("create"))).id
 
         with ThreadPoolExecutor(4) as pool:
-            found = list(pool.map(one, range(4)))
+            found = list(pool.map(grade_once, range(4)))
         assert len(set(found)) == 4
         assert all(client.get(f"/api/grade-log/{grading}").status_code == 200 for grading in found)
 
@@ -471,7 +475,7 @@ def test_the_oldest_gradings_are_deleted_to_make_room(tmp_path: Path) -> None:
         three = [graded(client, ("create.log", log), rubric="official") for _ in range(3)]
         found = [client.get(f"/api/grade-log/{grading.id}").status_code for grading in three]
         assert found == [404, 200, 200]
-        shown = [client.get(f"/api/runs/{replay_of(one)}").status_code for one in three]
+        shown = [client.get(f"/api/runs/{replay_of(grading)}").status_code for grading in three]
         assert shown == [404, 200, 200]
 
 

@@ -43,7 +43,7 @@ def client(tmp_path: Path) -> Iterator[FlaskClient]:
 
 
 @pytest.mark.slow
-def test_a_server_runs_no_program_unless_it_is_told_to(shared_client: FlaskClient) -> None:
+def test_server_does_not_grade_programs_by_default(shared_client: FlaskClient) -> None:
     assert shared_client.get("/api/grade-program").json is False
     for address in "/api/grade-program", "/api/grade-program/junit.xml":
         answer = shared_client.post(address, data=form(file=CLASS))
@@ -52,7 +52,9 @@ def test_a_server_runs_no_program_unless_it_is_told_to(shared_client: FlaskClien
 
 @NEEDS_MAKE
 @pytest.mark.slow
-def test_one_request_grades_a_class_and_no_page_leads_to_the_others(client: FlaskClient) -> None:
+def test_one_request_grades_a_class_and_a_student_page_reveals_no_other_student(
+    client: FlaskClient,
+) -> None:
     answer = client.post("/api/grade-program/progress.jsonl?runs=1", data=form(file=CLASS))
     last = json.loads(answer.text.splitlines()[-1])
     assert (last["state"], last["done"]) == ("done", 2)
@@ -87,7 +89,7 @@ GUEST = {"Ringscope-Guest": "a" * 16}
 
 
 @pytest.mark.slow
-def test_a_guest_runs_no_program_unless_the_operator_asks_for_it(tmp_path: Path) -> None:
+def test_guest_cannot_grade_programs_by_default(tmp_path: Path) -> None:
     limits = ServerLimits(grades_programs=True)
     with application(Config(tmp_path, token="secret", limits=limits)) as client:
         answer = client.post("/api/grade-program", data=form(file=CLASS), headers=GUEST)
@@ -96,7 +98,7 @@ def test_a_guest_runs_no_program_unless_the_operator_asks_for_it(tmp_path: Path)
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", ["programs", "logs", "hunts"])
-def test_staff_get_a_place_when_guests_have_all(tmp_path: Path, kind: str) -> None:
+def test_staff_get_a_worker_when_guests_occupy_all_slots(tmp_path: Path, kind: str) -> None:
     limits = ServerLimits(program_jobs=1, log_jobs=1, log_wait=0)
     with application(Config(tmp_path, limits=limits)) as client:
         workers = client.application.extensions["ringscope"].workers
@@ -108,7 +110,9 @@ def test_staff_get_a_place_when_guests_have_all(tmp_path: Path, kind: str) -> No
 
 @NEEDS_MAKE
 @pytest.mark.slow
-def test_a_download_is_accounted_for_and_goes_back_to_canvas(client: FlaskClient) -> None:
+def test_canvas_download_is_matched_to_the_roster_and_exported_as_canvas_csv(
+    client: FlaskClient,
+) -> None:
     files = {"bob_102_902_Makefile": BROKEN, "bob_102_903_MP2Node.cpp": "", "notes.txt": ""}
     files["dan_104_link.html"] = ""
     roster = {"grades.csv": "Student,ID,Section\nBob,102,A\nCy,103,A\n"}
@@ -126,14 +130,16 @@ def test_a_download_is_accounted_for_and_goes_back_to_canvas(client: FlaskClient
 
 @NEEDS_MAKE
 @pytest.mark.slow
-def test_programs_logs_and_corrections_are_one_table(client: FlaskClient) -> None:
+def test_grades_of_programs_logs_and_corrections_are_merged_into_one_table(
+    client: FlaskClient,
+) -> None:
     files = {"bob_102_902_Makefile": BROKEN, "bob_102_903_MP2Node.cpp": ""}
     files["cy_103_904_read.log"] = READ_LOG
     table = "Student,ID,Section,Store (7)\nPoints Possible,,,90\nBob,102,A,\nCy,103,A,12\n"
     roster = {"grades.csv": table}
     sent = form(file=files, roster=roster, corrections={"c.csv": "id,points,reason\n102,30,oral"})
     done = client.post(f"/api/grade-program?wait={PATIENCE}&column=Store", data=sent).json
-    assert [(one["before"], one["after"]) for one in done["exports"][0]["changes"]] == [
+    assert [(change["before"], change["after"]) for change in done["exports"][0]["changes"]] == [
         ("12", "40")
     ]
     table = f"/api/grade-program/{done['job']}/canvas.csv"
@@ -148,7 +154,9 @@ def test_staff_choose_the_column_and_correct_a_class_of_logs(client: FlaskClient
     roster = "Student,ID,Section,MP2 (7),Key-Value Store (8)\nPoints Possible,,,90,90\n"
     roster += "Bob,102,A,,5\nCy,103,A,,EX\n"
     grading = client.post("/api/grade-log", data=form(log=logs, roster={"g.csv": roster})).json
-    address, page = (f"/api/grade-log/{one}" for one in (grading["id"], grading["sets"][0]["page"]))
+    address, page = (
+        f"/api/grade-log/{name}" for name in (grading["id"], grading["sets"][0]["page"])
+    )
     assert (len(grading["problems"]), client.get(f"{address}/canvas.csv").status_code) == (1, 422)
 
     correction = {"student": "Bob (102)", "points": 77, "reason": "on appeal"}
@@ -169,7 +177,7 @@ def test_staff_choose_the_column_and_correct_a_class_of_logs(client: FlaskClient
 
 @pytest.mark.slow
 @pytest.mark.posix("the sandbox")
-def test_a_server_removes_the_uploads_that_it_left_when_killed(
+def test_server_removes_the_uploads_left_by_a_killed_server(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
@@ -184,7 +192,7 @@ def test_a_server_removes_the_uploads_that_it_left_when_killed(
 
 @NEEDS_MAKE
 @pytest.mark.slow
-def test_a_store_without_an_mp1_gets_that_of_the_staff(client: FlaskClient) -> None:
+def test_submission_without_mp1_is_graded_with_the_staff_mp1(client: FlaskClient) -> None:
     own = {name: text for name, text in CLASS.items() if name.startswith("Ann")}
     own["Ann/Makefile"] = MAKEFILE.replace("all:", "all: MP1Node.cpp")
     address, staff = (
@@ -192,7 +200,9 @@ def test_a_store_without_an_mp1_gets_that_of_the_staff(client: FlaskClient) -> N
         {"MP1Node.cpp": "", "MP1Node.h": ""},
     )
     done = client.post(address, data=form(file=own, staff_mp1=staff)).json
-    assert [(one["points"], one["staff_mp1"]) for one in done["book"]["grades"]] == [(40, True)]
+    assert [(grade["points"], grade["staff_mp1"]) for grade in done["book"]["grades"]] == [
+        (40, True)
+    ]
     [shown] = client.get(f"/api/grade-log/{done['job']}").json["sets"]
     assert shown["logs"]
     refused = client.post(address, data=form(file=own, staff_mp1={"MP1Node.cpp": ""}))

@@ -8,7 +8,7 @@ from ringscope.server.jobs.task_kinds import TaskKind
 from ringscope.server.jobs.worker_process import Worker, WorkerDiedError
 
 
-def test_a_worker_that_is_closed_just_after_its_start_dies_with_that_reason(monkeypatch):
+def test_worker_closed_during_startup_reports_the_reason_for_closing(monkeypatch):
     task = grade_node("gossip", None)
     worker, limits = Worker(TaskKind("checked it", 1, "")), worker_process.encode_limits
 

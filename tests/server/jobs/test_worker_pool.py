@@ -74,7 +74,7 @@ def test_an_idle_process_ends_after_a_while(
     assert worker._process.poll() is not None
 
 
-def test_the_process_that_grades_a_node_outlasts_the_pause_between_saves(
+def test_node_grading_process_stays_alive_between_saves(
     pool: Callable[..., WorkerPool], time: VirtualTime
 ) -> None:
     workers = pool(idle=30.0)

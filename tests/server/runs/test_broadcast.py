@@ -79,7 +79,7 @@ def test_a_second_viewer_sees_the_same_state(setup: Setup) -> None:
     assert for_bob == for_ann[1:]
 
 
-def test_many_ticks_make_one_frame(setup: Setup) -> None:
+def test_many_ticks_are_combined_into_one_frame(setup: Setup) -> None:
     setup.broadcast.watch("ann", "run")
     setup.session.step(50)
     setup.broadcast.send_frame("run")
@@ -115,7 +115,7 @@ def test_drawing_takes_at_most_a_quarter_of_the_time(time: VirtualTime) -> None:
     assert all(seconds >= 0.4 for seconds in time.sleeps if seconds)
 
 
-def test_a_client_that_does_not_read_misses_frames_and_then_gets_a_full_one(setup: Setup) -> None:
+def test_slow_client_misses_frames_and_then_gets_a_full_frame(setup: Setup) -> None:
     for client in ("ann", "bob"):
         setup.broadcast.watch(client, "run")
     setup.sender.queued["bob"] = 10
@@ -136,7 +136,7 @@ def test_a_client_that_does_not_read_misses_frames_and_then_gets_a_full_one(setu
     assert setup.sender.frames("bob")[-1] == setup.sender.frames("ann")[-1]
 
 
-def test_a_large_frame_is_sent_only_when_the_last_one_was_read(
+def test_large_frame_is_sent_only_after_the_previous_frame_was_read(
     setup: Setup, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     setup.broadcast.watch("ann", "run")
@@ -176,7 +176,7 @@ def test_a_disconnected_client_gets_no_more_messages(setup: Setup) -> None:
     assert not setup.broadcast.has_viewers("run")
 
 
-def test_viewers_are_told_when_their_run_is_deleted(setup: Setup) -> None:
+def test_viewers_are_notified_when_their_run_is_deleted(setup: Setup) -> None:
     setup.broadcast.watch("ann", "run")
     setup.broadcast.run_ended("run", Problem("Not found", 404, "It may have been deleted."))
     [(client, event, payload)] = setup.sender.sent

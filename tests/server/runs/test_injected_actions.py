@@ -177,7 +177,7 @@ def test_a_saved_conf_gives_the_same_run_as_injected_actions(
     assert list(map(not_injected, clicked_run.events)) == list(map(not_injected, recorder.events))
     if saved.crud_test is not None or saved.single_failure is not None:
         sections, clicked_sections = (
-            grade_run(saved, one.log.lines) for one in (recorder, clicked_run)
+            grade_run(saved, recording.log.lines) for recording in (recorder, clicked_run)
         )
         assert sections == clicked_sections
         grade = session.grade()

@@ -121,7 +121,7 @@ def test_a_paused_run_stays_at_its_tick(session: Session, time: VirtualTime) -> 
 
 
 @pytest.mark.slow
-def test_a_restored_run_is_equal(
+def test_restored_large_run_equals_the_original(
     session: Session, time: VirtualTime, listener: RecordingListener
 ) -> None:
     session.step(15)

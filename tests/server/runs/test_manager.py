@@ -132,13 +132,17 @@ def test_a_final_grade_is_stored(open_runs: Open) -> None:
     assert msgspec.json.encode(grade) == msgspec.json.encode(session.grade())
 
 
-def test_a_run_without_viewers_is_paused_for_another_one(open_runs: Open) -> None:
+def test_unwatched_run_is_paused_when_too_many_runs_are_running(open_runs: Open) -> None:
     runs = open_runs(running=2)
     runs.publisher = publisher = FakePublisher()
     watched, forgotten = start(runs, "watched", SMALL), start(runs, "forgotten", SMALL)
     publisher.watched = {watched.id}
     third = start(runs, "third", SMALL)
-    assert [one.state for one in (watched, forgotten, third)] == ["running", "paused", "running"]
+    assert [session.state for session in (watched, forgotten, third)] == [
+        "running",
+        "paused",
+        "running",
+    ]
     assert "It had no viewers" in str(forgotten.info().error)
     publisher.watched |= {third.id}
     with pytest.raises(ProblemError, match="2 runs advance already"):
@@ -161,7 +165,7 @@ def test_runs_that_start_concurrently_respect_the_limit(open_runs: Open, time: V
     assert len(runs.all()) == 6
 
 
-def test_the_client_with_the_most_runs_loses_its_oldest(open_runs: Open) -> None:
+def test_oldest_run_of_the_client_with_the_most_runs_is_evicted(open_runs: Open) -> None:
     runs = open_runs(stored_runs=4)
     for client in ("one", "greedy", "greedy", "other", "greedy", "greedy"):
         runs.start(new_run(RunInputs(client, SMALL, 1)), paused=True, client=client)

@@ -17,19 +17,19 @@ def test_without_a_speed_ticks_are_always_due() -> None:
     assert pacer.wait(0.0) == 0.0
 
 
-def test_it_waits_for_the_next_tick_but_at_most_50_ms() -> None:
+def test_pacer_waits_for_the_next_tick_but_at_most_50_ms() -> None:
     assert Pacer(speed=100, now=0.0).wait(0.004) == pytest.approx(0.006)
     assert Pacer(speed=0.5, now=0.0).wait(0.0) == 0.05
 
 
-def test_only_a_short_delay_is_made_up_for() -> None:
+def test_pacer_catches_up_on_only_a_short_delay() -> None:
     pacer = Pacer(speed=100, now=0.0)
     assert pacer.due(60.0) == 10
     pacer.count(10)
     assert pacer.due(60.0) == 0
 
 
-def test_after_a_new_speed_no_ticks_are_due() -> None:
+def test_no_ticks_are_due_right_after_a_speed_change() -> None:
     pacer = Pacer(speed=1, now=0.0)
     pacer.restart(5.0, speed=50)
     assert pacer.due(5.0) == 0

@@ -48,7 +48,7 @@ def test_a_past_state_has_the_hash_it_had_when_it_was_live(
 
 @pytest.mark.slow
 @pytest.mark.parametrize("computed", ["in the server process", "in a worker process"])
-def test_this_holds_at_every_tick_of_a_run_with_injected_actions(
+def test_every_past_state_of_a_run_with_injected_actions_matches_its_live_hash(
     computed: str, time: VirtualTime, listener: RecordingListener, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     if computed == "in a worker process":

@@ -62,7 +62,7 @@ def test_at_full_speed_a_run_yields_between_time_slices(listener: RecordingListe
     assert len(time.sleeps) > 5, "it yields every two milliseconds"
 
 
-def test_it_stops_at_its_end(time: VirtualTime, listener: RecordingListener) -> None:
+def test_run_stops_at_its_last_tick(time: VirtualTime, listener: RecordingListener) -> None:
     session = session_of(time, listener)
     session.resume()
     time.run()
@@ -112,7 +112,9 @@ def test_a_step_advances_and_pauses(time: VirtualTime, listener: RecordingListen
     assert (session.tick, session.state) == (8, "paused")
 
 
-def test_a_step_beyond_the_end_stops_there(time: VirtualTime, listener: RecordingListener) -> None:
+def test_step_beyond_the_end_stops_at_the_last_tick(
+    time: VirtualTime, listener: RecordingListener
+) -> None:
     session = session_of(time, listener)
     session.step(1000)
     assert (session.tick, session.state) == (60, "finished")
@@ -275,7 +277,9 @@ def test_only_ticks_up_to_the_live_one_have_a_snapshot(
         session.snapshot(tick)
 
 
-def test_a_restored_run_is_equal(time: VirtualTime, listener: RecordingListener) -> None:
+def test_restored_run_equals_the_original_and_is_paused(
+    time: VirtualTime, listener: RecordingListener
+) -> None:
     session = session_of(time, listener)
     session.step(15)
     session.act("FAIL 2", LIMITS)
@@ -290,7 +294,7 @@ def test_a_restored_run_is_equal(time: VirtualTime, listener: RecordingListener)
 # --- breaking ------------------------------------------------------------------------------------
 
 
-def test_a_tick_that_cannot_be_played_says_so_in_its_own_words(
+def test_scenario_error_in_a_tick_is_reported_with_its_original_message(
     time: VirtualTime, listener: RecordingListener, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def advance(*_: object) -> None:
@@ -351,7 +355,7 @@ def test_frames_contain_what_changed(time: VirtualTime, listener: RecordingListe
     assert second.snapshot.keys is None, "no key has changed"
 
 
-def test_a_full_frame_has_everything_and_is_not_counted(
+def test_full_frame_has_the_whole_history_and_does_not_advance_the_frame_number(
     time: VirtualTime, listener: RecordingListener
 ) -> None:
     session = session_of(time, listener)

@@ -129,7 +129,7 @@ def test_a_task_ends_when_its_client_disconnects(
 def test_a_process_that_dies_is_replaced_for_the_next_task(large: Session) -> None:
     task = answer_query(large.inputs, WhyOperation(1), 65)
     assert answer(large, task)
-    [worker] = [one for one in large._workers._open() if one.topic]
+    [worker] = [worker for worker in large._workers._open() if worker.topic]
     kill(worker.process)
     with pytest.raises(ProblemError, match="ended with signal 9"):
         answer(large, task)

@@ -17,7 +17,7 @@ def library(tmp_path: Path) -> Iterator[ScenarioLibrary]:
     storage.close()
 
 
-def test_the_course_s_scenarios_come_first(library: ScenarioLibrary) -> None:
+def test_course_scenarios_are_listed_first(library: ScenarioLibrary) -> None:
     names = [info.name for info in library.all()]
     assert tuple(names[:7]) == COURSE_SCENARIOS
     assert all(info.summary and info.shipped for info in library.all())
@@ -58,7 +58,7 @@ def test_an_invalid_upload_is_rejected(
     assert all(info.shipped for info in library.all())
 
 
-def test_finding_a_scenario_reads_no_other(
+def test_finding_a_scenario_does_not_read_other_scenarios(
     library: ScenarioLibrary, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     library.save("other", "MAX_NNB: 3\n")
@@ -135,11 +135,11 @@ def test_parsing_a_long_scenario_yields_to_other_requests(tmp_path: Path) -> Non
         "AT 5 CUT FROM 1 # since 2026-01-05",
     ],
 )
-def test_keys_values_and_comments_are_no_peers(line: str) -> None:
+def test_keys_values_and_comments_do_not_count_towards_the_peer_limit(line: str) -> None:
     ServerLimits().check_text("MAX_NNB: 3\n" + f"{line}\n" * 60, "mine")
 
 
 @pytest.mark.parametrize("line", ["at tick 5: cut from 1-5000", "t=5 PARTITION 1-4999 | 5000"])
-def test_the_peers_of_faults_are_counted_in_any_spelling(line: str) -> None:
+def test_peers_in_faults_count_towards_the_limit_in_any_spelling(line: str) -> None:
     with pytest.raises(ProblemError, match="peers"):
         ServerLimits().check_text("MAX_NNB: 5000\n" + f"{line}\n" * 60, "mine")

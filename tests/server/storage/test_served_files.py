@@ -21,7 +21,7 @@ WITH_DATA = "from pathlib import Path\nPath(__file__).with_name('data.txt').read
 
 @pytest.mark.parametrize("source", [NODE, WITH_DATA])
 @pytest.mark.posix("a limit on the size of files")
-def test_a_save_on_a_full_disk_is_loaded_once_there_is_room(tmp_path, monkeypatch, source):
+def test_file_saved_on_a_full_disk_is_loaded_once_space_is_free(tmp_path, monkeypatch, source):
     monkeypatch.setattr(served_files, "RETRY_SECONDS", 0)
     node, conf = tmp_path / "own.py", tmp_path / "plain.conf"
     (tmp_path / "data.txt").write_text("data")
@@ -53,7 +53,7 @@ def test_a_save_on_a_full_disk_is_loaded_once_there_is_room(tmp_path, monkeypatc
         ("# own.py:1 has no node\n", None),
     ],
 )
-def test_an_error_comes_with_the_line_of_the_file_that_is_to_blame(tmp_path, source, line):
+def test_load_error_includes_the_faulty_line_of_the_served_file(tmp_path, source, line):
     (tmp_path / "helper.py").write_text("raise ValueError('see own.py:2')\n")
     (node := tmp_path / "own.py").write_text(source)
     with closing(ServedFiles(FileOffer([node]), tmp_path / "kept")) as files:
@@ -72,7 +72,7 @@ if sys.argv[1:]:
 
 
 @pytest.mark.slow
-def test_the_next_process_removes_the_copies_of_a_killed_one(tmp_path):
+def test_new_process_removes_the_temporary_copies_of_a_killed_process(tmp_path):
     (tmp_path / "data.txt").write_text("data")
     (tmp_path / "own.py").write_text(WITH_DATA.format(1))
     (temporary := tmp_path / "temporary").mkdir()
@@ -83,7 +83,7 @@ def test_the_next_process_removes_the_copies_of_a_killed_one(tmp_path):
     assert [*temporary.iterdir()] == []
 
 
-def test_a_full_disk_in_a_worker_is_no_mistake_of_the_server():
+def test_full_disk_in_a_worker_is_reported_as_status_507():
     with pytest.raises(ProblemError) as raised, as_problems(grade_seeds([], 1, 1)):
         raise OSError(errno.ENOSPC, "No space left on device")
     assert raised.value.problem.status == 507

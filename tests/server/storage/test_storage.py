@@ -52,7 +52,9 @@ def test_only_one_server_can_use_a_folder(storage: Storage, tmp_path: Path) -> N
     other.close()
 
 
-def test_ended_runs_stay_ended(storage: Storage, tmp_path: Path) -> None:
+def test_finished_and_broken_runs_keep_their_state_after_reopening(
+    storage: Storage, tmp_path: Path
+) -> None:
     storage.add_run(stored(state="finished"))
     storage.add_run(stored(id="other", state="broken", error="why"))
     other = again(storage, tmp_path)
@@ -127,7 +129,7 @@ INSERT INTO actions VALUES ('run', 0, 'AT 3 FAIL 2');
 """
 
 
-def test_a_file_without_the_columns_of_branches_is_migrated(tmp_path: Path) -> None:
+def test_database_without_the_branch_columns_is_migrated(tmp_path: Path) -> None:
     folder = tmp_path / "instance"
     folder.mkdir()
     with closing(sqlite3.connect(folder / "ringscope.sqlite")) as old:
@@ -175,7 +177,7 @@ def test_while_the_disk_is_full_changes_fail_and_progress_is_stored_later(
     other.close()
 
 
-def test_changes_are_durable_but_progress_is_not(storage: Storage) -> None:
+def test_changes_are_written_with_full_sync_but_progress_is_not(storage: Storage) -> None:
     seen: list[int] = []
     database = storage._database
     storage.add_run(stored())
@@ -189,7 +191,7 @@ def test_changes_are_durable_but_progress_is_not(storage: Storage) -> None:
 
 
 @pytest.mark.parametrize("place", [0, 5000])
-def test_a_damaged_file_is_renamed_and_a_new_one_created(
+def test_damaged_database_is_renamed_and_recreated(
     storage: Storage, tmp_path: Path, place: int, caplog: pytest.LogCaptureFixture
 ) -> None:
     for number in range(50):

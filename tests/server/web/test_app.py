@@ -37,7 +37,7 @@ def serve(folder: Path, *options: str) -> subprocess.CompletedProcess[str]:
 
 
 @pytest.mark.slow
-def test_a_port_in_use_is_one_clear_sentence(tmp_path: Path) -> None:
+def test_port_in_use_gives_a_one_sentence_error(tmp_path: Path) -> None:
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = taken.getsockname()[1]
         ended = serve(tmp_path, "127.0.0.1", str(port))
@@ -48,7 +48,7 @@ def test_a_port_in_use_is_one_clear_sentence(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_a_folder_in_use_is_one_clear_sentence(server: Server) -> None:
+def test_folder_in_use_gives_a_one_sentence_error(server: Server) -> None:
     ended = serve(server.instance, "127.0.0.1", "0")
     assert ended.returncode == 2
     assert ended.stderr == (
@@ -58,7 +58,7 @@ def test_a_folder_in_use_is_one_clear_sentence(server: Server) -> None:
 
 
 @pytest.mark.slow
-def test_an_unusable_folder_is_one_clear_sentence(tmp_path: Path) -> None:
+def test_unusable_folder_gives_a_one_sentence_error(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     with pytest.raises(FileExistsError) as refused:
         (tmp_path / "file").mkdir()
@@ -90,7 +90,7 @@ def test_a_token_that_no_header_can_carry_is_rejected(tmp_path: Path, token: str
 
 @pytest.mark.slow
 @pytest.mark.posix("a signal to another process")
-def test_it_stops_cleanly(tmp_path: Path) -> None:
+def test_server_stops_cleanly_on_sigterm(tmp_path: Path) -> None:
     with serving(tmp_path / "instance") as server:
         assert requests.get(f"{server.url}/api/health", timeout=PATIENCE).json()["status"] == "ok"
         assert server.stop(signal.SIGTERM) == 0
@@ -99,7 +99,7 @@ def test_it_stops_cleanly(tmp_path: Path) -> None:
 
 @pytest.mark.slow
 @pytest.mark.posix("a signal to another process")
-def test_it_stops_cleanly_while_a_run_advances(tmp_path: Path) -> None:
+def test_server_stops_cleanly_while_a_run_advances(tmp_path: Path) -> None:
     with serving(tmp_path / "instance") as server:
         body = {"text": "MAX_NNB: 100\nTICKS: 10000\n", "speed": 0}
         run = requests.post(f"{server.url}/api/runs", json=body, timeout=PATIENCE).json()["id"]
@@ -168,7 +168,7 @@ def test_the_page_of_another_site_cannot_change_anything(server: Server) -> None
 
 
 @pytest.mark.slow
-def test_the_port_is_not_shared(server: Server, tmp_path: Path) -> None:
+def test_second_server_cannot_use_the_same_port(server: Server, tmp_path: Path) -> None:
     port = server.url.rsplit(":", 1)[1]
     assert serve(tmp_path, "127.0.0.1", port).returncode == 2
     assert os.listdir(tmp_path) == [], "nothing was made"

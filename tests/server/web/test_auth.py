@@ -124,7 +124,7 @@ def test_unknown_transfer_encodings_are_rejected(coding: str, expected: int | No
 # --- guessed tokens ----------------------------------------------------------------------------
 
 
-def test_tokens_from_an_address_with_a_wrong_one_are_checked_after_a_delay(
+def test_token_checks_are_delayed_for_an_address_that_sent_a_wrong_token(
     time: VirtualTime, caplog: pytest.LogCaptureFixture
 ) -> None:
     auth = AuthMiddleware(token="secret", now=time.now, sleep=time.sleep)
@@ -184,13 +184,15 @@ def test_the_public_origin_is_accepted_behind_a_proxy(host: str) -> None:
 @pytest.mark.parametrize(
     ("asked", "path"), [("/ann@x/runs/a", "/runs/a"), ("/runs/a", "/runs/a"), ("/ann@x", "/")]
 )
-def test_a_proxy_may_pass_the_path_on_or_not(asked: str, path: str) -> None:
+def test_public_path_prefix_works_whether_or_not_the_proxy_strips_it(asked: str, path: str) -> None:
     seen: list[dict[str, str]] = []
     app = AuthMiddleware(public=parse_site("https://host/ann%40x")).wrap(
         lambda environ, _: seen.append(environ) or []
     )
     app(request(path=asked, host="host"), lambda *_: None)
-    assert [(one["SCRIPT_NAME"], one["PATH_INFO"]) for one in seen] == [("/ann%40x", path)]
+    assert [(environ["SCRIPT_NAME"], environ["PATH_INFO"]) for environ in seen] == [
+        ("/ann%40x", path)
+    ]
 
 
 def test_the_name_of_the_machine_is_looked_up_once(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -42,7 +42,7 @@ def test_a_long_body_counts_as_a_hundred_requests(time: VirtualTime, body: Envir
     assert time.seconds == pytest.approx(10.1)
 
 
-def test_commands_beyond_the_limit_of_unanswered_ones_are_rejected(time: VirtualTime) -> None:
+def test_commands_are_rejected_while_too_many_are_unanswered(time: VirtualTime) -> None:
     clients = RateLimiter(ServerLimits(waiting=1), time.runtime)
     rejected = pytest.raises(ProblemError, match="1 of your commands have no answer yet")
     with (
@@ -57,7 +57,7 @@ def test_commands_beyond_the_limit_of_unanswered_ones_are_rejected(time: Virtual
     assert not clients._waiting
 
 
-def test_the_address_with_the_most_connections_loses_its_longest_idle_one() -> None:
+def test_longest_idle_connection_of_the_address_with_most_connections_is_closed() -> None:
     closed: list[str] = []
     connections: ConnectionLimiter[str] = ConnectionLimiter(4, closed.append)
     for name in ("other", "busy", "first", "second"):

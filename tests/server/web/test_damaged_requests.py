@@ -227,7 +227,7 @@ def test_file_name_that_is_not_utf8_is_read(made: Any, path: str) -> None:
 
 
 @pytest.mark.parametrize("body", [{}, {"json": {}}, {"content_type": JSON}])
-def test_grading_without_a_scenario_takes_the_seven_of_the_course(made: Any, body: Any) -> None:
+def test_grading_without_a_scenario_uses_the_seven_course_scenarios(made: Any, body: Any) -> None:
     answer = made.client.post("/api/grade?wait=0", **body)
     made.client.delete(answer.headers["Location"])
     assert len(answer.json["scenarios"]) == 7

@@ -47,14 +47,18 @@ def play(program: str, error: str, folder: Path) -> subprocess.CompletedProcess[
     return subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=PATIENCE)
 
 
-def test_it_outlasts_a_lack_of_files_and_sends_short_lines_at_once(tmp_path: Path) -> None:
+def test_server_survives_too_many_open_files_and_streams_short_lines_at_once(
+    tmp_path: Path,
+) -> None:
     done = play(STREAM, "EMFILE", tmp_path)
     assert done.stdout == "draft\n"
     assert "could not be accepted: Too many open files" in done.stderr
 
 
 @pytest.mark.parametrize("error", ["EBADF", "EINVAL"])
-def test_the_process_ends_when_serving_does(tmp_path: Path, error: str) -> None:
+def test_process_exits_when_the_server_stops_accepting_connections(
+    tmp_path: Path, error: str
+) -> None:
     done = play("from ringscope.server.web.app import serve; serve(port=0)", error, tmp_path)
     assert done.returncode == 2
     assert "ringscope: the server accepts no connections any more" in done.stderr

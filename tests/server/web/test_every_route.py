@@ -25,7 +25,9 @@ from ringscope.system import IS_WINDOWS
 from ringscope.testcases import TESTCASES_DIR
 
 DOCUMENT = openapi()
-ROUTES = [(method.upper(), path) for path, one in DOCUMENT["paths"].items() for method in one]
+ROUTES = [
+    (method.upper(), path) for path, methods in DOCUMENT["paths"].items() for method in methods
+]
 CONFORMS = [
     checks.status_code_conformance,
     checks.content_type_conformance,
@@ -233,10 +235,14 @@ def valid_requests(made, method, path):
         for pattern, values in SPECIAL.items():
             special |= values(about) if re.match(pattern, f"{method} {path}") else {}
         parameters = operation["parameters"]
-        required = [one["name"] for one in parameters if one.get("required")]
-        names = [one["name"] for one in parameters]
+        required = [parameter["name"] for parameter in parameters if parameter.get("required")]
+        names = [parameter["name"] for parameter in parameters]
         query = chosen(names, required, special)
-        within = {one["name"]: query.pop(one["name"]) for one in parameters if one["in"] == "path"}
+        within = {
+            parameter["name"]: query.pop(parameter["name"])
+            for parameter in parameters
+            if parameter["in"] == "path"
+        }
         body = arguments(media, bodies[media], special) if media else {}
         # Nothing is given twice: a file or plain text stands for `text`.
         given = {"text", *body.get("json", ()), *(body["data"] if "form" in str(media) else ())}
@@ -246,7 +252,10 @@ def valid_requests(made, method, path):
 
 for_every_route = pytest.mark.parametrize(
     ("method", "path"),
-    [pytest.param(*one, marks=NEEDS_MAKE if "grade-program" in one[1] else ()) for one in ROUTES],
+    [
+        pytest.param(*route, marks=NEEDS_MAKE if "grade-program" in route[1] else ())
+        for route in ROUTES
+    ],
 )
 
 

@@ -20,7 +20,7 @@ def figures(client: FlaskClient) -> dict[tuple[str, str], float]:
     """The figures by name and label."""
     families = text_string_to_metric_families(client.get("/metrics").text)
     samples = [sample for family in families for sample in family.samples]
-    return {(one.name, "".join(one.labels.values())): one.value for one in samples}
+    return {(sample.name, "".join(sample.labels.values())): sample.value for sample in samples}
 
 
 @pytest.mark.slow

@@ -39,7 +39,7 @@ CREATE = "MAX_NNB: 10\nCRUD_TEST: CREATE\nTICKS: 120\n"
 
 
 @pytest.mark.slow
-def test_a_client_made_from_the_document_grades_a_file(
+def test_client_generated_from_the_openapi_document_grades_a_file(
     server: Server, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     make = [sys.executable, "-m", "openapi_python_client", "generate", "--meta", "none"]
@@ -109,7 +109,7 @@ def ask(operation: schemathesis.APIOperation, known: dict[str, str], cases: int)
         needed = NEEDED.get(operation.label, {})
         body |= {name: needed[name] for name in needed.keys() & body.keys() if body[name] is None}
         query = needed | (case.query or {})
-        case.query = {name: one for name, one in query.items() if name not in body}
+        case.query = {name: value for name, value in query.items() if name not in body}
         case.call_and_validate(headers=PLAIN)
 
     @each
@@ -127,7 +127,11 @@ def ask(operation: schemathesis.APIOperation, known: dict[str, str], cases: int)
 
 def test_an_object_in_the_query_is_described_as_json() -> None:
     parameters = openapi()["paths"]["/api/experiments"]["post"]["parameters"]
-    as_json = [one["name"] for one in parameters if "application/json" in one.get("content", ())]
+    as_json = [
+        parameter["name"]
+        for parameter in parameters
+        if "application/json" in parameter.get("content", ())
+    ]
     assert as_json == ["vary"]
 
 
@@ -141,6 +145,10 @@ def test_a_form_with_a_file_may_repeat_a_list_but_no_other_field(server: Server)
     assert grade(seed=["1", "2"])["detail"] == "Seed is given 2 times."
 
 
-def test_each_operation_has_its_own_id() -> None:
-    ids = [one["operationId"] for path in openapi()["paths"].values() for one in path.values()]
+def test_openapi_operation_ids_are_unique() -> None:
+    ids = [
+        operation["operationId"]
+        for path in openapi()["paths"].values()
+        for operation in path.values()
+    ]
     assert sorted(ids) == sorted({*ids})

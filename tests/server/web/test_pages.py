@@ -53,7 +53,7 @@ def test_built_files_can_be_cached_forever(built: FlaskClient) -> None:
 @pytest.mark.parametrize(
     "path", ["/assets/none.js", "/assets/../index.htm", "/none.txt", "/assets/%2e%2e/%2e%2e/x"]
 )
-def test_no_other_file_is_served(built: FlaskClient, path: str) -> None:
+def test_files_outside_the_built_frontend_return_404(built: FlaskClient, path: str) -> None:
     with built.get(path) as answer:
         assert answer.status_code == 404
         assert answer.content_type == "application/problem+json"
@@ -61,7 +61,9 @@ def test_no_other_file_is_served(built: FlaskClient, path: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("path", ["/", "/runs/abc"])
-def test_without_a_built_page_there_is_a_hint(client: FlaskClient, path: str) -> None:
+def test_missing_frontend_build_returns_503_with_a_setup_hint(
+    client: FlaskClient, path: str
+) -> None:
     answer = client.get(path)
     assert answer.status_code == 503
     assert "make setup" in answer.text
@@ -84,7 +86,7 @@ def test_plotly_comes_from_the_python_package(client: FlaskClient) -> None:
 
 @pytest.mark.parametrize("path", ["/api/scenarios", "/vendor/plotly.min.js"])
 @pytest.mark.parametrize(("accepted", "used"), [("gzip;q=0", None), ("br, GZIP;q=0.5", "gzip")])
-def test_gzip_is_for_clients_that_accept_it(
+def test_gzip_is_used_only_for_clients_that_accept_it(
     shared_client: FlaskClient, path: str, accepted: str, used: str | None
 ) -> None:
     with shared_client.get(path, headers={"Accept-Encoding": accepted}) as answer:

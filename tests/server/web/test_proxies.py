@@ -23,7 +23,9 @@ URL = "https://hub.example/proxy/5000"
         ("POST", {"Origin": "https://hub.example"}),
     ],
 )
-def test_a_refusal_names_the_option_and_the_terminal_does_once(client, caplog, method, headers):
+def test_rejected_proxy_request_suggests_public_url_and_logs_the_hint_once(
+    client, caplog, method, headers
+):
     for _ in range(2):
         sent = headers | {"X-Forwarded-Prefix": "/proxy/5000"}
         answer = client.open("/api/grade", method=method, headers=sent)
@@ -40,7 +42,7 @@ def test_a_refusal_names_the_option_and_the_terminal_does_once(client, caplog, m
         {"Origin": "https://other.example/<b>"},
     ],
 )
-def test_nobody_is_advised_to_let_another_site_in(client, caplog, headers):
+def test_rejection_of_another_site_does_not_suggest_allowing_the_site(client, caplog, headers):
     answer = client.post("/api/grade", headers=headers)
     assert answer.status_code == 403
     assert "other.example" not in answer.text + caplog.text
@@ -61,7 +63,9 @@ def test_a_public_url_with_the_wrong_path_is_corrected(tmp_path):
         ("http://localhost:5001", "same-origin", 403),
     ],
 )
-def test_a_proxy_may_put_the_local_address_in_place_of_the_origin(origin, site, expected):
+def test_local_origin_set_by_a_proxy_is_accepted_only_for_same_origin_requests(
+    origin, site, expected
+):
     sent = request("POST", host="hub.example", origin=origin, sec_fetch_site=site)
     auth = AuthMiddleware(public=parse_site("https://hub.example"))
     assert status(auth, sent | {"SERVER_PORT": "5000"}) == expected
@@ -70,7 +74,7 @@ def test_a_proxy_may_put_the_local_address_in_place_of_the_origin(origin, site, 
 @pytest.mark.parametrize(
     ("sender", "client"), [("172.17.0.1", "10.0.0.7"), ("10.9.9.9", "10.9.9.9")]
 )
-def test_only_a_trusted_proxy_names_its_client(sender, client):
+def test_x_forwarded_for_is_used_only_from_a_trusted_proxy(sender, client):
     app = trusting(lambda environ, _: address_of(environ), ["172.16.0.0/12"])
     assert app({"REMOTE_ADDR": sender, "HTTP_X_FORWARDED_FOR": "1.1.1.1, 10.0.0.7"}, None) == client
 
@@ -84,13 +88,13 @@ def test_only_a_trusted_proxy_names_its_client(sender, client):
         ({"JUPYTERHUB_SERVICE_PREFIX": "/user/ann/"}, "https://YOUR-HUB/user/ann/proxy/5000"),
     ],
 )
-def test_the_address_on_a_hub_is_known_at_the_start(monkeypatch, variables, address):
+def test_hosted_address_is_derived_from_environment_variables(monkeypatch, variables, address):
     monkeypatch.setattr("os.environ", variables)
     assert hosted_address(5000) == address
 
 
 @pytest.mark.slow
-def test_no_advice_names_our_package_on_the_public_index():
+def test_docs_and_messages_never_suggest_installing_ringscope_from_pypi():
     """The name is not ours there."""
     root = Path(__file__).parents[3]
     files = [root / "README.md", *root.glob("docs/**/*.md"), *root.glob("backend/**/*.py")]

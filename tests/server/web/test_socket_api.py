@@ -62,8 +62,8 @@ def viewing(url: str, token: str | None = None) -> Iterator[Viewer]:
 
 @pytest.fixture
 def viewer(server: Server) -> Iterator[Viewer]:
-    with viewing(server.url) as one:
-        yield one
+    with viewing(server.url) as viewer:
+        yield viewer
 
 
 def start(server: Server, **body: Any) -> str:
@@ -190,7 +190,9 @@ def test_an_invalid_command_is_answered_with_a_problem(
 
 
 @pytest.mark.parametrize("given", [(), ({"run": "x"}, {"run": "y"})])
-def test_an_event_takes_one_object(viewer: Viewer, given: tuple[Any, ...]) -> None:
+def test_socket_event_without_exactly_one_argument_is_rejected(
+    viewer: Viewer, given: tuple[Any, ...]
+) -> None:
     assert viewer.client.call("watch", given, timeout=PATIENCE)["status"] == 400
 
 
@@ -217,7 +219,7 @@ def open_socket(server: Server, **options: Any) -> WebSocket:
     return socket
 
 
-def test_another_sites_page_gets_no_socket(server: Server) -> None:
+def test_socket_connection_from_another_origin_is_rejected(server: Server) -> None:
     with pytest.raises(Exception, match="403"):
         open_socket(server, origin="http://evil.example")
     open_socket(server, origin=server.url).close()

@@ -9,7 +9,7 @@ WIRE_TS = Path(__file__).parents[3] / "frontend" / "src" / "wire.ts"
 
 
 @pytest.mark.slow
-def test_the_committed_file_is_up_to_date() -> None:
+def test_committed_wire_ts_is_up_to_date() -> None:
     assert WIRE_TS.read_text(encoding="utf-8") == typescript(), (
         "run: python -m ringscope.server.web.typescript > frontend/src/wire.ts"
     )
@@ -26,6 +26,6 @@ def test_events_are_tagged_with_their_type() -> None:
 
 
 @pytest.mark.slow
-def test_every_type_has_its_own_name() -> None:
+def test_typescript_type_names_are_unique() -> None:
     names = re.findall(r"^export (?:interface|type) (\w+)", typescript(), re.MULTILINE)
     assert len(names) == len(set(names))
