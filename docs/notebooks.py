@@ -48,7 +48,9 @@ def trial(path: Path) -> str:
 def numbers_of(shown: Any) -> str:
     """Return what a cell shows as text, without the last digits, in which machines differ."""
     if isinstance(shown, go.Figure):
-        return "".join(numbers_of(pd.DataFrame({"x": one.x, "y": one.y})) for one in shown.data)
+        return "".join(
+            numbers_of(pd.DataFrame({"x": trace.x, "y": trace.y})) for trace in shown.data
+        )
     if isinstance(shown, pd.DataFrame):
         return shown.to_csv(float_format="%.5g", lineterminator="\n")
     return str(shown)
@@ -72,7 +74,7 @@ def executed(path: Path) -> Any:
     notebook.metadata = nbformat.from_dict(metadata)
     for cell in notebook.cells:
         if cell.cell_type == "code":  # such as the notice that kernels are being compiled
-            cell.outputs = [one for one in cell.outputs if one.get("name") != "stderr"]
+            cell.outputs = [output for output in cell.outputs if output.get("name") != "stderr"]
     return notebook
 
 

@@ -134,8 +134,8 @@ def _shown(output: str, slices: list[str]) -> str:
     """Return slices of an output with `...` for the rest, and its prose wrapped."""
     lines = [line.rstrip() for line in output.rstrip().splitlines()]
     kept: set[int] = set()
-    for one in slices:
-        start, stop = (int(end) if end else None for end in one.split(":"))
+    for span in slices:
+        start, stop = (int(end) if end else None for end in span.split(":"))
         kept.update(range(len(lines))[start:stop])
     shown = ""
     for number, line in enumerate(lines):

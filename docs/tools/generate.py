@@ -135,7 +135,7 @@ def events() -> str:
     """Return a table of the events of a recording."""
 
     def row(kind: type[msgspec.Struct]) -> tuple[str, str]:
-        own = (one.encode_name for one in msgspec.structs.fields(kind) if one.name != "tick")
+        own = (field.encode_name for field in msgspec.structs.fields(kind) if field.name != "tick")
         return f"`{kind.__name__}`", names(own)
 
     recorded = (kind for kind in get_args(AnyEvent) if kind not in {FaultStruck, *FOR_OBSERVERS})
@@ -162,7 +162,7 @@ def sockets() -> str:
     rows = []
     for name, command in EVENTS.items():
         fields = msgspec.structs.fields(command.arguments)
-        payload = ", ".join(one.encode_name + "?" * (not one.required) for one in fields)
+        payload = ", ".join(field.encode_name + "?" * (not field.required) for field in fields)
         rows.append((f"`{name} {{{payload}}}`", in_a_row(getdoc(command.function) or "")))
     return table("event and payload", "what it does", rows=rows)
 
@@ -278,13 +278,13 @@ def faults(on: str) -> str:
             return "steps"
         return "messages" if "MESSAGE" in form.words else form.on
 
-    chosen = (one for one in palette() if part(one) == on)
+    chosen = (fault for fault in palette() if part(fault) == on)
     return table("line", "effect", rows=map(_fault, chosen))
 
 
 def _fault(fault: FaultForm) -> tuple[str, str]:
     """Return the shortest line of a fault, as a link to its scenario, and its effect."""
-    line = fault.line({one.name: one.example for one in fault.fields if not one.optional})
+    line = fault.line({field.name: field.example for field in fault.fields if not field.optional})
     # GitHub and the site have no common way to escape a bar between backticks.
     line = f"<code>{line.replace('|', '&#124;')}</code>" if "|" in line else f"`{line}`"
     if fault.demo:
@@ -296,8 +296,12 @@ def _fault(fault: FaultForm) -> tuple[str, str]:
 def operations() -> str:
     """Return a table of the client operations."""
     rows = (
-        (f"`AT 150 {one.usage()[0]}`", first_sentence(one.__doc__ or ""), one.refusal)
-        for one in OPERATIONS.values()
+        (
+            f"`AT 150 {operation.usage()[0]}`",
+            first_sentence(operation.__doc__ or ""),
+            operation.refusal,
+        )
+        for operation in OPERATIONS.values()
     )
     return table("line", "operation", "it fails if the key", rows=rows)
 
@@ -305,8 +309,12 @@ def operations() -> str:
 def properties() -> str:
     """Return a table of the properties."""
     rows = (
-        (one.name, in_a_row(one.rule), "in time" if issubclass(one, LivenessProperty) else "always")
-        for one in PROPERTIES
+        (
+            prop.name,
+            in_a_row(prop.rule),
+            "in time" if issubclass(prop, LivenessProperty) else "always",
+        )
+        for prop in PROPERTIES
     )
     return table("property", "rule", "kind", rows=rows)
 
@@ -359,8 +367,8 @@ def workloads() -> str:
     def rows() -> Iterator[Sequence[str]]:
         for name, cls in WORKLOADS.items():
             declared, first = DeclaredWorkload(cls, ()), f"`{name}`"
-            for kind, one in declared.operations.items():
-                yield first, f"`{declared.usage(kind)}`", one.meaning
+            for kind, operation in declared.operations.items():
+                yield first, f"`{declared.usage(kind)}`", operation.meaning
                 first = ""
 
     rules = (

@@ -37,9 +37,12 @@ def test_the_blank_template_gets_a_first_step(tmp_path):
     assert (standing.next.kind, standing.next.place, standing.next.peer) == ("start", place, 1)
 
 
-def test_full_marks_leave_nothing_to_mend(tmp_path):
+def test_full_marks_leave_nothing_to_fix(tmp_path):
     standing = standing_of(node_code(mp1(tmp_path, MENDED)))
-    assert ([one.points for one in standing.scenarios], standing.next) == ([30, 30, 30], None)
+    assert ([scenario.points for scenario in standing.scenarios], standing.next) == (
+        [30, 30, 30],
+        None,
+    )
 
 
 def test_a_warning_of_the_compiler_comes_first_if_points_are_lost(tmp_path):
@@ -50,7 +53,7 @@ def test_a_warning_of_the_compiler_comes_first_if_points_are_lost(tmp_path):
     assert advice.startswith("Mend next: A new member is stored in place of another")
 
 
-def test_a_slip_that_costs_nothing_is_not_told(tmp_path):
+def test_compiler_warning_is_not_shown_with_full_marks(tmp_path):
     slip = "  heartbeat++;", "  if (heartbeat = heartbeat + 1) {}"
     code = node_code(mp1(tmp_path, MENDED, slip))
     assert (len([*standing_of(code).lines()]), code.warnings()) == (1, [])
@@ -67,13 +70,13 @@ def test_a_missing_return_is_suspected_only_if_its_result_is_used(tmp_path, call
 
 
 @pytest.mark.parametrize("is_mp1", [True, False])
-def test_no_detector_speaks_about_the_sound_solution(tmp_path, is_mp1):
+def test_no_defect_is_detected_in_the_correct_solution(tmp_path, is_mp1):
     for scenario in course_scenarios(node_code(mp1(tmp_path, MENDED) if is_mp1 else SOLUTION)):
         live = LiveCppRun(RunInputs.of(scenario))
         assert found_in_any_check(live.log, scenario, live) == set()
 
 
-def test_a_run_that_is_watched_writes_the_log_of_the_graded_one(tmp_path):
+def test_observed_run_writes_the_same_log_as_the_graded_run(tmp_path):
     unset = (
         "  heartbeat++;",
         '  long unset[9]; heartbeat++; log->LOG(&memberNode->addr, "%ld", unset[0] % 99);',
@@ -83,21 +86,21 @@ def test_a_run_that_is_watched_writes_the_log_of_the_graded_one(tmp_path):
     assert LiveCppRun(inputs).log.lines == graded.lines
 
 
-def test_a_store_on_a_blank_mp1_is_sent_to_mp1(tmp_path):
+def test_advice_for_a_store_on_a_blank_mp1_points_to_mp1(tmp_path):
     folder = shutil.copytree(SOLUTION, tmp_path / "mp2")
     for name in "MP1Node.cpp", "MP1Node.h":
         shutil.copy(BLANK / name, folder)
     assert standing_of(node_code(folder)).next.place.startswith("MP1Node.cpp:")
 
 
-def test_a_crash_comes_before_other_lost_points(tmp_path):
+def test_advice_names_a_crash_before_other_lost_points(tmp_path):
     crash = "heartbeat++;", "heartbeat++; assert(par->getcurrtime() < 300);"
     folder = mp1(tmp_path, crash, ("log->logNodeAdd(&memberNode->addr, &address);", ""))
     cause, line = standing_of(node_code(folder)).next, line_of(folder, "assert", "MP1Node.cpp")
     assert (cause.kind, cause.tick, cause.place) == ("crash", 300, f"MP1Node.cpp:{line}")
 
 
-def test_a_link_that_breaks_before_a_crash_comes_before_it(tmp_path):
+def test_advice_names_an_earlier_defect_before_a_later_crash(tmp_path):
     folder = mp1(tmp_path, MENDED, ("heartbeat++;", ""), (" && !list.empty()", ""))
     cause = standing_of(node_code(folder)).next
     assert cause.link == "raised"
@@ -112,7 +115,7 @@ def test_a_run_is_graded_only_up_to_its_first_crash(tmp_path):
     assert grade_at_once(scenarios, 1) == report
 
 
-def test_a_missing_line_is_placed_at_the_function_that_has_to_log_it(tmp_path, monkeypatch):
+def test_advice_for_a_missing_log_line_points_to_the_responsible_function(tmp_path, monkeypatch):
     of_logs = [stage for stage in explain.STAGES if not isinstance(stage, LiveStage)]
     monkeypatch.setattr(explain, "STAGES", of_logs)
     folder = mp1(tmp_path, MENDED, ("> TREMOVE", "< -TREMOVE"))
@@ -127,7 +130,7 @@ def test_a_cause_that_only_fits_the_log_is_not_called_certain(tmp_path, monkeypa
     assert (cause.reasons, "Perhaps other peers still gossip" in cause.finding) == ((), True)
 
 
-def test_a_version_is_played_once_if_that_is_remembered(tmp_path, monkeypatch):
+def test_remembered_grade_is_reused_until_the_code_changes(tmp_path, monkeypatch):
     first = standing_of(code := node_code(folder := mp1(tmp_path)), remembers=True)
     with monkeypatch.context() as patch:
         patch.delattr(RunInputs, "cluster")
@@ -137,7 +140,7 @@ def test_a_version_is_played_once_if_that_is_remembered(tmp_path, monkeypatch):
     assert standing_of(node_code(folder), remembers=True).next is None
 
 
-def test_what_make_refuses_comes_first(tmp_path):
+def test_advice_names_a_make_error_first(tmp_path):
     folder = mp1(tmp_path, ("const int TFAIL", "mt19937 dice;\nconst int TFAIL"))
     standing = standing_of(node_code(folder))
     assert (standing.next.kind, standing.next.place, standing.scenario) == (

@@ -66,7 +66,7 @@ IN_MP2 = {
 
 @pytest.mark.slow
 @pytest.mark.parametrize("mistake", IN_MP1)
-def test_branch_of_an_mp1_is_named(tmp_path: Path, mistake: str) -> None:
+def test_advice_names_the_faulty_branch_of_an_mp1(tmp_path: Path, mistake: str) -> None:
     words, line, *changes = IN_MP1[mistake]
     cause = advice(folder := mp1(tmp_path, MENDED, *changes))
     assert words in cause.finding
@@ -75,7 +75,7 @@ def test_branch_of_an_mp1_is_named(tmp_path: Path, mistake: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("mistake", IN_MP2)
-def test_branch_of_a_store_is_named(tmp_path: Path, mistake: str) -> None:
+def test_advice_names_the_faulty_branch_of_a_store(tmp_path: Path, mistake: str) -> None:
     words, line, (old, new) = IN_MP2[mistake]
     cause = advice(folder := edited(tmp_path / "mp2", old=old, new=new))
     assert words in cause.finding
@@ -89,7 +89,7 @@ def test_advice_stays_if_the_probes_do_not_compile(tmp_path: Path) -> None:
     assert cause.finding.endswith("No peer ever calls logNodeRemove.")
 
 
-def test_statements_are_nested_as_the_compiler_nests_them() -> None:
+def test_parser_nests_statements_like_the_compiler() -> None:
     text = """
         #define OPEN {
         enum Kind { A, B };
@@ -120,7 +120,9 @@ def test_statements_are_nested_as_the_compiler_nests_them() -> None:
         ("Node *found = find()", 0, 0),
     ],
 )
-def test_probes_wrap_only_what_keeps_its_meaning(condition: str, tests: int, values: int) -> None:
+def test_probes_wrap_only_expressions_whose_meaning_is_preserved(
+    condition: str, tests: int, values: int
+) -> None:
     sources = NodeSources("a.cpp", {"a.cpp": f"void f() {{\n if ({condition}) g();\n}}"})
     text = Instrumented(sources, ["a.cpp"]).sources.modules["a.cpp"]
     assert (text.count("ringscope_test"), text.count("ringscope_value")) == (tests, values)

@@ -24,8 +24,8 @@ def test_a_zip_and_a_folder_from_windows_are_the_same_solution(tmp_path: Path) -
     (folder / "MP1Node_old.cpp").write_text("a copy that the Makefile does not name")
     (folder / "Application.cpp").write_text("replaced by the driver")
     archive = shutil.make_archive(str(tmp_path / "mp2"), "zip", tmp_path / "mine")
-    codes = [node_code(one) for one in (SOLUTION, folder, folder.parent, archive)]
-    assert len({one.reference.partition("@")[2] for one in codes}) == 1
+    codes = [node_code(source) for source in (SOLUTION, folder, folder.parent, archive)]
+    assert len({code.reference.partition("@")[2] for code in codes}) == 1
     assert units_of(codes[0].sources) == ["MP1Node.cpp", "MP2Node.cpp"]
 
 
@@ -60,7 +60,9 @@ def test_a_build_leaves_the_folder_alone_and_compiles_only_what_changed(tmp_path
         lambda words, **more: commands.append(words) or start(words, **more),
     )
     node_code(folder).prepare()
-    assert [one[one.index("-c") + 1] for one in commands if "-c" in one] == ["MP1Node.cpp"]
+    assert [command[command.index("-c") + 1] for command in commands if "-c" in command] == [
+        "MP1Node.cpp"
+    ]
     assert sorted(folder.iterdir()) == before
 
 
@@ -82,7 +84,7 @@ def test_an_error_of_the_compiler_names_the_line(tmp_path, old, new, line, error
     assert "\n" not in str(raised.value)
 
 
-def test_the_linker_of_macos_is_understood() -> None:
+def test_macos_linker_error_names_the_undefined_method() -> None:
     printed = (
         'Undefined symbols for architecture arm64:\n  "MP2Node::count(int, bool)", referenced from:'
     )
@@ -98,7 +100,9 @@ def test_the_linker_of_macos_is_understood() -> None:
         ("", "class Log", "lacks logDeleteFail"),
     ],
 )
-def test_another_edition_of_log_is_named_with_its_cure(tmp_path: Path, new, line, flaw) -> None:
+def test_incompatible_log_class_is_reported_with_a_suggested_fix(
+    tmp_path: Path, new, line, flaw
+) -> None:
     old = "void logDeleteFail(Address *, bool, int, string);"
     folder = edited(tmp_path / "mine", "Framework.h", old, new)
     for file in folder.glob("MP2Node.*"):
@@ -108,7 +112,7 @@ def test_another_edition_of_log_is_named_with_its_cure(tmp_path: Path, new, line
     assert raised.value.errors[0][:2] == ("Framework.h", line_of(folder, line, "Framework.h"))
 
 
-def test_a_rewritten_framework_is_left_to_the_grader(tmp_path: Path) -> None:
+def test_rewritten_framework_is_refused_with_a_pointer_to_grade_program(tmp_path: Path) -> None:
     folder = edited(tmp_path / "mine", "MP2Node.h", "void recvLoop", "void receive")
     with pytest.raises(
         ScenarioError, match=r"changed the course's framework .*recvLoop.*grade-program"
@@ -131,7 +135,7 @@ def test_all_errors_are_shown_with_their_lines(tmp_path: Path) -> None:
     edited(folder, "MP1Node.cpp", "free(gossip);", "free(gosip);")
     with pytest.raises(BuildError) as raised:
         node_code(folder).prepare()
-    assert sorted(one[:2] for one in raised.value.errors) == [
+    assert sorted(error[:2] for error in raised.value.errors) == [
         ("MP1Node.cpp", line_of(folder, "gosip", "MP1Node.cpp")),
         ("MP2Node.cpp", line_of(folder, "rink")),
     ]
@@ -153,7 +157,9 @@ def test_all_errors_are_shown_with_their_lines(tmp_path: Path) -> None:
         ("X := $(shell touch ran)\nMP2Node.o: first\nfirst:\n\t+touch ran", "-std=c++11"),
     ],
 )
-def test_the_flags_are_those_of_a_plain_make(tmp_path: Path, tail: str, flags: str) -> None:
+def test_compiler_flags_equal_the_flags_of_a_plain_make(
+    tmp_path: Path, tail: str, flags: str
+) -> None:
     folder = edited(tmp_path / "mine", "Makefile", "%.o:", f"{tail}\n%.o:")
     (folder / "more.mk").write_text("CFLAGS += -DMORE\n")
     (sources := node_code(folder).sources).write(copy := tmp_path / "copy")

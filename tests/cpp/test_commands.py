@@ -22,7 +22,9 @@ from ringscope.server.storage.served_files import FileOffer, ServedFiles
 from ringscope.server.web.factory import Config
 
 
-def test_run_plays_the_folder_that_it_is_in(invoke: Invoke, tmp_path: Path, monkeypatch) -> None:
+def test_run_accepts_the_current_folder_as_a_solution(
+    invoke: Invoke, tmp_path: Path, monkeypatch
+) -> None:
     monkeypatch.chdir(edited(tmp_path / "my mp2"))
     result = invoke("run", ".", "--properties", "--out", str(tmp_path))
     assert result.exit_code == 0
@@ -44,7 +46,7 @@ def test_an_error_of_the_compiler_is_one_line(invoke: Invoke, tmp_path: Path) ->
 
 
 @pytest.mark.parametrize("form", ["jsonl", "messages-csv", "shiviz", "trace"])
-def test_exports_have_the_messages_that_arrive_at_once(invoke: Invoke, form: str) -> None:
+def test_exports_include_messages_that_arrive_in_the_same_tick(invoke: Invoke, form: str) -> None:
     Path("x.conf").write_text("MAX_NNB: 4\nTICKS: 90\nAT 55 CREATE a 1\nAT 56 FAIL 2", "utf-8")
     result = invoke("export", "x.conf", "--node", str(SOLUTION), "--format", form, "--out", "x")
     assert result.exit_code == 0, result.output
@@ -56,7 +58,7 @@ def test_the_library_takes_a_folder_as_its_node() -> None:
     assert [*run.operations["outcome"]] == ["success"]
 
 
-def test_the_library_warns_of_memory_after_the_run(faulty: Path, monkeypatch) -> None:
+def test_library_warns_of_uninitialised_memory_after_the_run(faulty: Path, monkeypatch) -> None:
     monkeypatch.setattr(shutil, "which", lambda name, which=shutil.which: (
         None if name == "valgrind" else which(name)
     ))  # fmt: skip
@@ -102,7 +104,9 @@ def test_a_repository_gets_the_points_of_both_assignments(invoke: Invoke, tmp_pa
 @pytest.mark.parametrize(
     ("file", "cure"), [("MP2Node.cpp", "but no MP1Node.cpp"), ("mp1_node.c", "grade-program")]
 )
-def test_a_folder_that_cannot_play_is_told_why(invoke: Invoke, tmp_path: Path, file, cure) -> None:
+def test_folder_that_cannot_run_is_refused_with_advice(
+    invoke: Invoke, tmp_path: Path, file, cure
+) -> None:
     (tmp_path / "mine").mkdir()
     (tmp_path / "mine" / file).write_text("int x;")
     result = invoke("grade", str(tmp_path / "mine"))
@@ -118,7 +122,7 @@ def test_a_server_builds_at_each_save_and_keeps_old_versions(tmp_path: Path) -> 
             ["JOINREQ", "GOSSIP"],
         )
         before = client.get(f"/api/runs/{run['id']}/snapshot?tick=110").json
-        assert [(one["key"], len(one["holders"])) for one in before["keys"]] == [("coffee", 3)]
+        assert [(key["key"], len(key["holders"])) for key in before["keys"]] == [("coffee", 3)]
 
         # The server's watcher may see a save first, and the last version counts while it compiles.
         def error():
@@ -138,18 +142,23 @@ def test_a_server_builds_at_each_save_and_keeps_old_versions(tmp_path: Path) -> 
         assert client.get(f"/api/runs/{run['id']}/snapshot?tick=110").json == before
 
 
-def test_a_server_plays_and_grades_a_store_on_a_built_in_membership(tmp_path: Path) -> None:
+def test_server_runs_and_grades_a_store_on_a_built_in_membership(tmp_path: Path) -> None:
     folder = _without_mp1(tmp_path / "mine")
     with application(Config(tmp_path / "instance", files=(folder,), membership="gossip")) as client:
         files = client.application.extensions["ringscope"].files
         assert files.scenarios[folder].membership == "GOSSIP"
         standing = client.get("/api/nodes/mine/standing").json
-        assert (sum(one["points"] for one in standing["scenarios"]), standing["next"]) == (90, None)
+        assert (
+            sum(scenario["points"] for scenario in standing["scenarios"]),
+            standing["next"],
+        ) == (90, None)
         course = client.get("/api/nodes/mine/course").json
-        assert [one["text"] for one in course] == [one["text"] for one in standing["scenarios"]]
+        assert [scenario["text"] for scenario in course] == [
+            scenario["text"] for scenario in standing["scenarios"]
+        ]
 
 
-def test_a_server_may_start_a_process_while_it_compiles(tmp_path: Path) -> None:
+def test_server_keeps_serving_the_previous_version_while_compiling(tmp_path: Path) -> None:
     folder = edited(tmp_path / "mine")
     with closing(ServedFiles(FileOffer([folder]), tmp_path / "kept")) as files:
         first, served = files.find_code("mine"), []
@@ -182,14 +191,16 @@ def test_a_store_needs_no_mp1_on_a_built_in_membership(invoke: Invoke, tmp_path:
 
 
 @pytest.mark.parametrize("command", ["run", "grade", "hunt"])
-def test_a_store_without_an_mp1_is_told_what_to_add(invoke: Invoke, tmp_path, command) -> None:
+def test_store_without_an_mp1_is_refused_with_advice(invoke: Invoke, tmp_path, command) -> None:
     result = invoke(command, str(_without_mp1(tmp_path / "mine")))
     assert result.exit_code == 2
     assert re.search("no MP1Node.cpp; copy .* add --membership gossip", result.stderr)
 
 
 @pytest.mark.parametrize("node", ["MP1Node", "MP2Node"])
-def test_a_file_that_was_copied_alone_is_told_what_it_lacks(invoke: Invoke, node: str) -> None:
+def test_lone_source_file_is_refused_with_a_list_of_missing_files(
+    invoke: Invoke, node: str
+) -> None:
     Path("mine").mkdir()
     shutil.copy(SOLUTION / f"{node}.cpp", "mine")
     for named in "mine", f"mine/{node}.cpp":

@@ -20,7 +20,7 @@ from ringscope.nodes.cpp.compiler import Compiler, find_compiler
 NUMBERED = [f"g++-{number}" for number in range(7, 30) if shutil.which(f"g++-{number}")]
 NAMED = [*filter(None, os.environ.get("RINGSCOPE_TEST_COMPILERS", "").split(os.pathsep))]
 OTHERS = dict.fromkeys([*NUMBERED[:1], *NUMBERED[-1:], "clang++ -stdlib=libc++", *NAMED])
-COMPILERS = ["g++", *(pytest.param(one, marks=pytest.mark.release) for one in OTHERS)]
+COMPILERS = ["g++", *(pytest.param(name, marks=pytest.mark.release) for name in OTHERS)]
 #: What the course's g++ lets pass, and some other compiler does not.
 SLOPPY = """
 static int no_return(int *count) { ++*count; }
@@ -69,27 +69,29 @@ def graded(folder: Path, results: Path | None = None):
     return *batch.grades(), batch.unchanged
 
 
-def test_sloppy_code_plays(chosen: Compiler, tmp_path: Path) -> None:
+def test_sloppy_code_runs_with_every_compiler(chosen: Compiler, tmp_path: Path) -> None:
     folder = edited(tmp_path / "sloppy", old=READ, new=SLOPPY + READ.replace("{", "{ sloppy();"))
     scenario = scenario_of(folder, "AT 55 CREATE a 1\nAT 58 LEAVE 2\nAT 60 READ a")
     ends = events_of(scenario, OperationEnded, NodeFailed)
-    assert [(one.tick, one.outcome) for one in ends] == [(57, "success"), (62, "success")]
+    assert [(ended.tick, ended.outcome) for ended in ends] == [(57, "success"), (62, "success")]
     built = scenario.code.built()
-    assert {one.file for one in built.warnings if one.kind == "return-type"} == {
+    assert {warning.file for warning in built.warnings if warning.kind == "return-type"} == {
         "MP1Node.h",
         "MP2Node.cpp",
     }
 
 
 @pytest.mark.skipif(not shutil.which("make"), reason="needs make")
-def test_sloppy_code_earns_its_points_and_is_told(chosen: Compiler, tmp_path: Path) -> None:
+def test_sloppy_code_earns_its_points_and_gets_a_note(chosen: Compiler, tmp_path: Path) -> None:
     grade, _ = graded(sloppy_submission(tmp_path / "ann"))
     assert (grade.points, grade.built_with) == (90, chosen.name)
     assert any(note.startswith("MP1Node.cpp:5: ") and "`return`" in note for note in grade.notes)
 
 
 @pytest.mark.skipif(not (shutil.which("make") and shutil.which("g++")), reason="needs make, g++")
-def test_another_compiler_grades_anew(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_changing_the_compiler_causes_regrading(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     folder, results = sloppy_submission(tmp_path / "ann"), tmp_path / "results"
     results.mkdir()
     assert [graded(folder, results)[1] for _ in range(2)] == [[], ["ann"]]
@@ -105,7 +107,7 @@ def test_another_compiler_grades_anew(tmp_path: Path, monkeypatch: pytest.Monkey
         ("Apple clang version 16.0.0", "Apple clang 16.0.0", "-fno-strict-return"),
     ],
 )  # fmt: skip
-def test_each_compiler_gets_only_the_flags_that_it_knows(version, name, flag) -> None:
+def test_each_compiler_gets_only_supported_flags(version, name, flag) -> None:
     found = Compiler(["c++"], version)
     assert found.name == name
     assert {"-fno-unreachable-traps", "-fno-strict-return"} & {*found.flags} == {flag} - {None}

@@ -112,7 +112,7 @@ def test_mp1_that_crashes_after_the_last_tick_passes_with_a_warning(invoke, mp1:
     assert "that of MP2 gives no points" in lines[0]
 
 
-def test_full_network_fails_with_the_line_that_sends(
+def test_solution_that_fills_the_network_fails_and_the_sending_line_is_named(
     invoke: Invoke, mp1: Path, monkeypatch
 ) -> None:
     monkeypatch.setattr(seeded_program, "_SECONDS_PER_RUN", 0)  # These runs are slow.
@@ -132,7 +132,9 @@ def test_grade_book_blames_the_full_network_and_not_slow_gossip(invoke: Invoke, 
     assert "% to " not in output  # A single run has no confidence interval.
 
 
-def test_unreliable_solution_fails_with_a_seed_that_repeats_it(invoke: Invoke, mp1: Path) -> None:
+def test_unreliable_solution_fails_with_a_seed_that_reproduces_the_failure(
+    invoke: Invoke, mp1: Path
+) -> None:
     edited(mp1, *MISSES_EVEN_PEERS)
     single = course_scenarios(node_code(mp1))[:1]
     lucky = next(str(seed) for seed in range(30) if grade_seed(single, seed).mp1.total == 30)
@@ -145,7 +147,7 @@ def test_unreliable_solution_fails_with_a_seed_that_repeats_it(invoke: Invoke, m
     assert f"(such as seed {found[1]})" in grade(invoke, "singlefailure", "--seed", found[1])[1][-1]
 
 
-def test_official_runs_overrule_points_that_only_our_driver_loses(invoke, mp1: Path) -> None:
+def test_official_runs_overrule_points_lost_only_in_live_runs(invoke, mp1: Path) -> None:
     edited(mp1, "MP1Node.cpp", "  net->ENsend", "  has_seen_loss |= !net->ENsend")
     edited(mp1, "MP1Node.cpp", "const int TREMOVE", "bool has_seen_loss;\nconst int TREMOVE")
     edited(mp1, "MP1Node.cpp", OVERDUE, "if (has_seen_loss) " + OVERDUE)
@@ -156,7 +158,9 @@ def test_official_runs_overrule_points_that_only_our_driver_loses(invoke, mp1: P
     assert f"MP1Node.cpp:{line_of(mp1, 'ENsend', 'MP1Node.cpp')} uses the result" in output
 
 
-def test_changed_application_overrules_nothing(invoke: Invoke, mp1: Path, monkeypatch) -> None:
+def test_official_runs_with_a_changed_application_cannot_overrule_lost_points(
+    invoke: Invoke, mp1: Path, monkeypatch
+) -> None:
     monkeypatch.setattr(hand_in, "_OF_THE_RUN", ["Application"])  # The rest is not the course's.
     (mp1 / "stdincludes.h").touch()
     edited(mp1, "Framework.h", "using namespace", '#include "stdincludes.h"\nusing namespace')
@@ -176,7 +180,9 @@ def test_changed_application_overrules_nothing(invoke: Invoke, mp1: Path, monkey
         ("MP1Node.h", "#define TREMOVE 5", []),
     ],
 )
-def test_only_changes_of_the_framework_count(file: str, text: str, changes: list) -> None:
+def test_only_framework_changes_that_affect_the_run_are_reported(
+    file: str, text: str, changes: list
+) -> None:
     sources = NodeSources("MP1Node.cpp", {"stdincludes.h": "", file: text})
     assert [*hand_in.changes_of_the_run(sources)] == changes
 
@@ -208,7 +214,9 @@ def test_application_that_does_not_build_fails(invoke: Invoke, mp1: Path) -> Non
         ("", ["./six.conf"], "six is not one of this assignment's scenarios"),
     ],
 )
-def test_impossible_official_run_is_named(invoke: Invoke, store, deleted, words, reason) -> None:
+def test_verdict_gives_the_reason_if_no_official_run_is_possible(
+    invoke: Invoke, store, deleted, words, reason
+) -> None:
     Path("six.conf").write_text("MAX_NNB: 6\nCRUD_TEST: CREATE")
     if deleted:
         (store / deleted).unlink()
@@ -226,14 +234,18 @@ def test_solution_that_is_too_slow_for_a_live_run_can_pass(invoke: Invoke, mp1: 
     assert (code, lines[-1].startswith("Passed (30 of 30 points). All 8 runs")) == (0, True)
 
 
-def test_endless_loop_is_not_run_once_more(invoke: Invoke, mp1: Path, monkeypatch) -> None:
+def test_solution_with_an_endless_loop_gets_no_official_run(
+    invoke: Invoke, mp1: Path, monkeypatch
+) -> None:
     monkeypatch.delattr(SeededProgram, "build")
     edited(mp1, "MP1Node.cpp", "  auto &list", "  while (member->addr.id() == 3);\n  auto &list")
     assert grade(invoke, "singlefailure")[0] == 1
 
 
 @pytest.mark.parametrize(("method", "code"), [("build", 0), ("find_crash", 1)])
-def test_failure_of_the_machine_undoes_no_known_result(invoke, store, monkeypatch, method, code):
+def test_machine_failure_during_confirmation_keeps_the_known_result(
+    invoke, store, monkeypatch, method, code
+):
     def fail(*arguments: object) -> None:
         raise OSError("the disk is full")
 

@@ -26,13 +26,13 @@ def verdict_on(scenario) -> tuple[str, str]:
 def test_schedules_have_the_faults_and_the_clients_of_the_course(faults, verbs) -> None:
     plan = RandomSchedules(load_run(SOLUTION), **({"faults": faults} if faults else {}))
     schedules = [plan.schedule(number).scenario for number in range(12)]
-    used = {a.verb() for one in schedules for a in one.timeline if isinstance(a, Fault)}
+    used = {a.verb() for scenario in schedules for a in scenario.timeline if isinstance(a, Fault)}
     assert used == (verbs or {"PAUSE", "SLOW"})
-    for one in schedules:
-        created = [action.key for action in one.timeline if isinstance(action, Create)]
+    for scenario in schedules:
+        created = [action.key for action in scenario.timeline if isinstance(action, Create)]
         assert len(created) == len({*created}) > 0
-        assert min(a.tick for a in one.timeline if isinstance(a, ClientOperation)) >= 100
-        assert (one.peers, is_contended(one)) == (10, False)
+        assert min(a.tick for a in scenario.timeline if isinstance(a, ClientOperation)) >= 100
+        assert (scenario.peers, is_contended(scenario)) == (10, False)
 
 
 def test_a_race_with_re_replication_is_found_shrunk_and_allowed() -> None:
@@ -50,13 +50,15 @@ def test_an_old_value_after_a_lost_message_is_allowed() -> None:
     scenarios = [
         scenario_of(SOLUTION, timeline.format(n) + "\nAT 65 READ a", 70) for n in range(2, 6)
     ]
-    [(name, verdict)] = [verdict_on(one) for one in scenarios if first_violation(one, 1)]
+    [(name, verdict)] = [
+        verdict_on(scenario) for scenario in scenarios if first_violation(scenario, 1)
+    ]
     assert name == "consistency"
     assert f"{ALLOWED}, and its tests do not notice it" in verdict
     assert "has missed a message" in verdict
 
 
-def test_a_write_that_an_old_copy_wipes_out_is_not_excused_as_lost_in_a_crash() -> None:
+def test_write_overwritten_by_an_old_copy_gets_no_crash_exemption() -> None:
     """The replica that has missed the update re-replicates last."""
     timeline = "AT 55 CREATE a old\nAT 58 FAIL {}\nAT 60 CUT FROM 1 TO {} UNTIL 61\n"
     timeline += "AT 60 UPDATE a new VIA 1\nAT 90 READ a"
@@ -67,17 +69,17 @@ def test_a_write_that_an_old_copy_wipes_out_is_not_excused_as_lost_in_a_crash() 
     scenarios = [
         scenario_of(SOLUTION, timeline.format(bystander, n), 95) for n in replicas if n != 1
     ]
-    found = [first_violation(one, 1, ["consistency"]) for one in scenarios]
-    assert {one.excuse for one in found if one} == {""}
+    found = [first_violation(scenario, 1, ["consistency"]) for scenario in scenarios]
+    assert {violation.excuse for violation in found if violation} == {""}
 
 
-def test_a_crash_breaks_a_demand_unless_it_needs_another_fault(faulty) -> None:
+def test_crash_violates_the_assignment_unless_it_needs_a_fault_outside_the_course(faulty) -> None:
     assert BROKEN in verdict_on(scenario_of(faulty, "AT 55 READ null", 60))[1]
     _, verdict = verdict_on(scenario_of(faulty, "AT 50 DUPLICATE 0.5\nAT 55 READ null", 60))
     assert "its tests do without DUPLICATE. If a message carries a pointer" in verdict
 
 
-def test_another_keys_value_and_copies_that_are_not_restored_break_demands(tmp_path) -> None:
+def test_wrong_key_value_and_unrestored_copies_violate_the_assignment(tmp_path) -> None:
     folder = edited(
         tmp_path / "mine", old="value = table[key];", new="value = table.begin()->second;"
     )

@@ -32,10 +32,10 @@ def calls_of(scenario, tick: int) -> list:
     return calls
 
 
-def test_a_crash_has_its_callers(tmp_path: Path) -> None:
+def test_crash_report_lists_the_callers(tmp_path: Path) -> None:
     folder = edited(tmp_path / "mine", old="  string head", new="  *(int *)0 = 1;\n  string head")
     [crash] = events_of(scenario_of(folder, "AT 55 READ a", 60), NodeFailed)
-    assert (crash.handler, [(one.function, one.line) for one in crash.callers]) == (
+    assert (crash.handler, [(caller.function, caller.line) for caller in crash.callers]) == (
         "send",
         [
             ("ask", line_of(folder, "g_transID, type")),
@@ -45,7 +45,7 @@ def test_a_crash_has_its_callers(tmp_path: Path) -> None:
     assert "send was called from ask (MP2Node.cpp:" in crash.text
 
 
-def test_a_crash_is_not_placed_in_a_method_that_the_compiler_wrote(tmp_path: Path) -> None:
+def test_crash_is_not_located_in_a_compiler_generated_method(tmp_path: Path) -> None:
     copy = "  Transaction copy = *(Transaction *)8;\n  string head"
     folder = edited(tmp_path / "mine", old="  string head", new=copy)
     [crash] = events_of(scenario_of(folder, "AT 55 READ a", 60), NodeFailed)
@@ -66,12 +66,12 @@ def test_a_crash_names_a_method_that_fails_to_return_an_object(tmp_path: Path) -
     assert "`return`" not in other.text
 
 
-def test_a_logged_removal_has_its_line() -> None:
+def test_logged_membership_change_has_its_source_line() -> None:
     scenario = scenario_of(SOLUTION, "", 3)
-    logged = [one for call in calls_of(scenario, 1) for one in logged_members(call.records)]
-    assert {(one.is_added, scenario.code.lines.of(one.stack)[0].line) for one in logged} == {
-        (True, line_of(SOLUTION, "logNodeAdd", "MP1Node.cpp"))
-    }
+    logged = [change for call in calls_of(scenario, 1) for change in logged_members(call.records)]
+    assert {
+        (change.is_added, scenario.code.lines.of(change.stack)[0].line) for change in logged
+    } == {(True, line_of(SOLUTION, "logNodeAdd", "MP1Node.cpp"))}
 
 
 def test_messages_show_their_fields() -> None:
@@ -86,7 +86,7 @@ def test_messages_show_their_fields() -> None:
 
 @pytest.mark.release
 @pytest.mark.skipif(not shutil.which("llvm-dwarfdump"), reason="needs the tool of macOS")
-def test_the_tools_of_linux_and_macos_tell_the_same_fields(tmp_path: Path, monkeypatch) -> None:
+def test_linux_and_macos_tools_give_the_same_message_layouts(tmp_path: Path, monkeypatch) -> None:
     made = tmp_path / "types.o"
     subprocess.run(
         ["c++", "-gdwarf-4", "-w", "-c", SOLUTION / "MP1Node.cpp", "-o", made], check=True
@@ -120,9 +120,7 @@ def test_bytes_are_shown_where_no_structure_is_certain(size, sender, shapes, fie
     assert read_message(bytes([1, 0, 0, 0, 7, 0, 0, 0])[:size], shapes, sender) == fields
 
 
-def test_a_server_shows_variables_and_a_review_and_names_the_command(
-    tmp_path: Path, invoke
-) -> None:
+def test_server_shows_variables_a_review_and_the_debug_command(tmp_path: Path, invoke) -> None:
     with application(Config(tmp_path / "instance", files=(edited(tmp_path / "mine"),))) as client:
         run = client.post("/api/runs", json={"scenario": "mine", "tick": 250, "paused": True}).json
         at = f"/api/runs/{run['id']}"
@@ -132,7 +130,7 @@ def test_a_server_shows_variables_and_a_review_and_names_the_command(
         assert (seen["member_count"], seen["table"]) == (10, [["coffee", "black"]])
         assert {"id": peer, "heartbeat": 109, "timestamp": 109} in seen["members"]
         last = [client.get(f"{at}/variables?peer={n}&after=250").json for n in range(1, 12)]
-        assert sum(one["variables"] is not None for one in last) == 9
+        assert sum(answer["variables"] is not None for answer in last) == 9
         review = client.get(f"{at}/review").json
         assert (review["blocking"], len(review["warnings"])) == ([], 1)
         command = shlex.split(client.post(f"{at}/debug").json["command"])
@@ -151,7 +149,9 @@ def test_a_server_shows_variables_and_a_review_and_names_the_command(
         ([str(SOLUTION), "--message", "20s0"], "no such message"),
     ],
 )
-def test_a_moment_that_does_not_exist_is_refused(invoke: Invoke, words, complaint) -> None:
+def test_debug_refuses_a_stopping_point_that_does_not_exist(
+    invoke: Invoke, words, complaint
+) -> None:
     result = invoke("debug", *words, "--debugger", "none")
     assert (result.exit_code, complaint in result.output) == (2, True)
 
@@ -181,5 +181,7 @@ def test_a_debugger_stops_at_a_turn_at_a_message_and_at_a_crash(invoke: Invoke, 
     assert "= 0" in printed("*(char *)message.elt - '1'", "--message", "55s1")
     assert 'if (key == "null") *none = 1;' in printed("zero")
     launch = json.loads(Path("runs/debug/launch.json").read_text("utf-8"))
-    assert all(Path(one["program"]).is_file() for one in launch["configurations"])
+    assert all(
+        Path(configuration["program"]).is_file() for configuration in launch["configurations"]
+    )
     assert launch["configurations"][0]["unknownBreakpointHandling"] == "stop"

@@ -13,7 +13,7 @@ from ringscope.scenario.with_node import course_scenarios, node_code, parse_with
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run_name import RunName
 
-ADD, REMOVE = (f"log->logNode{one}(&memberNode->addr, &address);" for one in ("Add", "Remove"))
+ADD, REMOVE = (f"log->logNode{verb}(&memberNode->addr, &address);" for verb in ("Add", "Remove"))
 ERASE, NOW = "list.erase(list.begin() + i);", "par->getcurrtime()"
 GOSSIP = (
     "  for (int i = 0; i < 3 && !list.empty(); i++) tell(list[rand() % list.size()].id, GOSSIP);"
@@ -217,7 +217,7 @@ PROVEN = {"join-unlogged", "removal-unlogged", "no-quorum"}
 def assert_link(folder: Path, file: str, case: str, words: str, line: str) -> None:
     check, link, defect = case.split()
     scenarios = course_scenarios(node_code(folder))
-    scenario = next(one for one in scenarios if one.name.startswith(check.partition(".")[0]))
+    scenario = next(test for test in scenarios if test.name.startswith(check.partition(".")[0]))
     (cause,) = causes_of_check(RunInputs.of(scenario), check)
     assert (cause.link, cause.id) == (link, defect), cause.finding
     assert words in cause.finding
@@ -227,7 +227,7 @@ def assert_link(folder: Path, file: str, case: str, words: str, line: str) -> No
 
 @pytest.mark.slow
 @pytest.mark.parametrize("case", IN_MP1)
-def test_a_heartbeat_is_followed_to_its_first_broken_link(tmp_path, case):
+def test_advice_names_the_first_broken_step_of_a_heartbeat(tmp_path, case):
     words, line, *changes = IN_MP1[case]
     folder = mp1(tmp_path, MENDED, *changes)
     if PINGS[0] in changes:
@@ -239,7 +239,7 @@ def test_a_heartbeat_is_followed_to_its_first_broken_link(tmp_path, case):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("case", IN_MP2)
-def test_an_operation_is_followed_to_its_first_broken_link(tmp_path, case):
+def test_advice_names_the_first_broken_step_of_an_operation(tmp_path, case):
     words, line, *changes = IN_MP2[case]
     for old, new in changes:
         folder = edited(tmp_path / "mp2", old=old, new=new)
@@ -247,38 +247,38 @@ def test_an_operation_is_followed_to_its_first_broken_link(tmp_path, case):
 
 
 @pytest.mark.slow
-def test_messages_that_stay_in_the_queue_have_not_arrived(tmp_path):
-    one = "if (auto &queue = memberNode->mp1q; !queue.empty())"
+def test_advice_blames_the_arrival_step_if_messages_stay_in_the_queue(tmp_path):
+    reads_one_message = "if (auto &queue = memberNode->mp1q; !queue.empty())"
     folder = edited(
         mp1(tmp_path, MENDED),
         "MP1Node.h",
         "for (auto &queue = memberNode->mp1q; !queue.empty(); queue.pop())",
-        one,
+        reads_one_message,
     )
     edited(folder, "MP1Node.h", "queue.front().size);", "queue.front().size), queue.pop();")
     inputs = RunInputs.of(course_scenarios(node_code(folder))[0])
-    assert [one.link for one in causes_of_check(inputs, "single.accuracy")] == ["arrived"]
+    assert [cause.link for cause in causes_of_check(inputs, "single.accuracy")] == ["arrived"]
 
 
 @pytest.mark.slow
-def test_a_removed_peer_that_was_only_marked_comes_back_too(tmp_path):
+def test_advice_detects_the_return_of_a_peer_that_was_only_marked_as_removed(tmp_path):
     marks = (ERASE, "list[i].heartbeat = -1;"), ("> TREMOVE", "> TREMOVE && list[i].heartbeat >= 0")
     folder, case = mp1(tmp_path, *marks), "multi.accuracy removed comes-back"
     assert_link(folder, "MP1Node.cpp", case, "goes from heartbeat -1", "heard.heartbeat >")
 
 
 @pytest.mark.slow
-def test_a_link_that_a_fault_breaks_is_not_blamed_on_the_code():
+def test_step_broken_by_a_fault_is_not_blamed_on_the_code():
     text = course_scenarios(code := node_code(SOLUTION))[0].text + "\nAT 99 DROP 0.9\n"
     causes = causes_of_check(
         RunInputs.of(parse_with_node(text, "create", "create", code)), "create.1"
     )
     assert causes
-    assert not any(one.detector == "operation" or len(one.reasons) == 1 for one in causes)
+    assert not any(cause.detector == "operation" or len(cause.reasons) == 1 for cause in causes)
 
 
 @pytest.mark.slow
-def test_a_request_to_join_that_lacks_its_sender_is_blamed_before_the_answer(tmp_path):
+def test_advice_blames_a_join_request_without_a_sender_and_not_the_reply(tmp_path):
     folder = edited(
         mp1(tmp_path, MENDED), "MP1Node.h", "{JOINREQ, memberNode->addr.id()}", "{JOINREQ}"
     )
@@ -288,13 +288,13 @@ def test_a_request_to_join_that_lacks_its_sender_is_blamed_before_the_answer(tmp
 
 
 @pytest.mark.slow
-def test_a_right_line_is_not_blamed_for_a_wrong_entry(tmp_path):
+def test_correct_log_call_is_not_blamed_for_a_wrong_list_entry(tmp_path):
     folder = mp1(tmp_path, MENDED, ("push_back(heard);", "push_back({heard.id + 48});"))
     assert_link(folder, "MP1Node.cpp", "single.join stored stranger", "the id 50", "::recvCallBack")
 
 
 @pytest.mark.slow
-def test_an_entry_that_is_overwritten_is_not_called_removed(tmp_path):
+def test_overwritten_list_entry_is_not_reported_as_removed(tmp_path):
     folder = edited(tmp_path / "mp1", "MP1Node.cpp", "entry.id == heard.id", "entry.id = heard.id")
     for file in folder.glob("MP2Node.*"):
         file.unlink()
@@ -307,17 +307,17 @@ def test_a_key_that_is_missing_is_followed_back_to_its_create(tmp_path):
     folder = edited(tmp_path / "mp2", old="send(node.nodeAddress, g_transID", new=short)
     (folder / "MP1Node.cpp").unlink()
     runs = RunName(node_code(folder), membership="gossip").course_tests()
-    delete = next(one.scenario for one in runs if one.scenario.name == "delete")
+    delete = next(run.scenario for run in runs if run.scenario.name == "delete")
     (cause,) = causes_of_check(RunInputs.of(delete), "delete.1")
     assert (cause.id, cause.tick, "the create of" in cause.finding) == ("wrong-targets", 100, True)
 
 
-def test_each_defect_that_a_link_finds_names_that_link():
-    texts = (one.read_text("utf-8") for one in Path(links.__file__).parent.glob("*.py"))
+def test_each_defect_found_by_a_step_names_its_step():
+    texts = (path.read_text("utf-8") for path in Path(links.__file__).parent.glob("*.py"))
     used = {
         getattr(defects, name)
         for text in texts
         for name in re.findall(r"defects\.([A-Z_]+)\b", text)
     }
     assert len(used) > 50
-    assert [one.id for one in used if one.link is None] == []
+    assert [defect.id for defect in used if defect.link is None] == []

@@ -32,7 +32,7 @@ def use_compiler(folder: Path, monkeypatch: pytest.MonkeyPatch, first: str) -> N
     monkeypatch.setenv("CXX", str(script))
 
 
-def test_the_cache_drops_what_was_used_longest_ago(tmp_path: Path, monkeypatch) -> None:
+def test_cache_evicts_the_least_recently_used_entries(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.setenv(cache.CACHE_VARIABLE, str(tmp_path))
     (tmp_path / "notes").mkdir()
     entries = [cache.entry(number) for number in range(4)]
@@ -51,7 +51,7 @@ def test_the_cache_is_where_the_system_keeps_caches(tmp_path: Path, monkeypatch)
     assert cache.cache_root() == tmp_path / "ringscope" / "cpp"
 
 
-def test_damaged_files_of_the_cache_are_made_again(tmp_path: Path, monkeypatch) -> None:
+def test_damaged_cache_files_are_rebuilt(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.setenv(cache.CACHE_VARIABLE, str(tmp_path / "cache"))
     folder = edited(tmp_path / "damaged")
     node_code(folder).prepare()
@@ -63,14 +63,16 @@ def test_damaged_files_of_the_cache_are_made_again(tmp_path: Path, monkeypatch) 
     assert ended.outcome == "success"
 
 
-def test_a_full_cache_only_costs_time(tmp_path: Path, monkeypatch) -> None:
+def test_build_uses_a_spare_folder_if_the_cache_is_full(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.setenv(cache.CACHE_VARIABLE, str(tmp_path / "small"))
     use_compiler(tmp_path, monkeypatch, f'case "$*" in */small/*) {FULL};; esac')
     assert spare_root() in build("mine", node_code(SOLUTION).sources).program.parents
 
 
 @pytest.mark.parametrize(("fault", "why"), [(FULL, "no room"), ("kill -9 $$", "from outside")])
-def test_a_machine_that_cannot_compile_gets_a_sentence(tmp_path, monkeypatch, fault, why) -> None:
+def test_machine_failure_while_compiling_is_not_reported_as_a_build_error(
+    tmp_path, monkeypatch, fault, why
+) -> None:
     use_compiler(tmp_path, monkeypatch, fault)
     with pytest.raises(ScenarioError, match=f"this machine cannot .*{why}.*TMPDIR") as raised:
         build("mine", node_code(SOLUTION).sources)
@@ -90,7 +92,7 @@ def test_a_header_that_is_older_than_the_system_is_precompiled_again(tmp_path, m
     assert tmp_path in build("mine", node_code(changed).sources).program.parents
 
 
-def test_the_folder_of_a_killed_build_is_removed_by_the_next(tmp_path: Path, monkeypatch) -> None:
+def test_folder_of_a_killed_build_is_removed_by_the_next_build(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
     script = (
         "import os; from ringscope.nodes.scratch import ScratchFolder\n"

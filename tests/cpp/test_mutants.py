@@ -55,7 +55,9 @@ def mutate_body(folder: Path, operator: str, body: str) -> list[str]:
         ("free-twice", "delete[] a; deleteKey(a);", ["{ delete[] a; delete[] a; } deleteKey(a);"]),
     ],
 )
-def test_operator_changes_code(tmp_path: Path, operator, body, changed_bodies) -> None:
+def test_mutation_operator_produces_the_expected_code(
+    tmp_path: Path, operator, body, changed_bodies
+) -> None:
     assert mutate_body(tmp_path, operator, body) == changed_bodies
 
 

@@ -57,11 +57,11 @@ def rewritten(folder: Path, changes: dict[str, str]) -> Path:
 
 
 def outcomes(folder: Path, timeline: str) -> list[str]:
-    return [one.outcome for one in events_of(scenario_of(folder, timeline), OperationEnded)]
+    return [ended.outcome for ended in events_of(scenario_of(folder, timeline), OperationEnded)]
 
 
 @pytest.mark.parametrize("changes", TOO_SMALL_FOR_GOSSIP.values(), ids=TOO_SMALL_FOR_GOSSIP)
-def test_a_store_plays_with_its_own_mp1_and_is_refused_without(tmp_path: Path, changes) -> None:
+def test_store_with_a_minimal_framework_runs_only_with_its_own_mp1(tmp_path: Path, changes) -> None:
     folder = rewritten(tmp_path / "mine", changes)
     assert outcomes(folder, CLIENTS) == ["success", "success"]
     with pytest.raises(ScenarioError, match="mine cannot play on a built-in membership"):
@@ -69,7 +69,9 @@ def test_a_store_plays_with_its_own_mp1_and_is_refused_without(tmp_path: Path, c
 
 
 @pytest.mark.parametrize("command", ["run", "grade", "hunt", "verify"])
-def test_the_shell_refuses_that_in_one_sentence(invoke: Invoke, tmp_path: Path, command) -> None:
+def test_commands_refuse_a_built_in_membership_for_a_minimal_framework(
+    invoke: Invoke, tmp_path: Path, command
+) -> None:
     rewritten(tmp_path / "mine", NO_ADDRESS)
     result = invoke(command, "mine/", "--membership", "gossip")
     assert result.exit_code == 2
@@ -89,7 +91,7 @@ def test_unusual_types_and_names_cost_no_feature(tmp_path: Path) -> None:
 
 
 @pytest.mark.skipif(not shutil.which("make"), reason="needs make")
-def test_without_a_standard_in_its_makefile_it_may_have_the_course_s(tmp_path: Path) -> None:
+def test_build_falls_back_to_cpp11_only_if_the_makefile_names_no_standard(tmp_path: Path) -> None:
     folder = rewritten(tmp_path / "mine", {" -std=c++11": ""})
     assert "-std=gnu++17" in node_code(folder).describe_build()
     assert not node_code(folder).make_error()

@@ -33,8 +33,8 @@ class Log:
 
     def result(self, number: int) -> tuple[str, str]:
         self.clients.expire(30)
-        ends = (one for one in self.events if isinstance(one, OperationEnded))
-        return next((one.outcome, one.logged) for one in ends if one.transaction == number)
+        ends = (event for event in self.events if isinstance(event, OperationEnded))
+        return next((ended.outcome, ended.logged) for ended in ends if ended.transaction == number)
 
 
 RIGHT, WRONG, UNCLEAR = ("failure", ""), ("timeout", "fail"), ("timeout", "unclear")
@@ -60,7 +60,9 @@ REFUSED = False, False
         ("create+ delete? create+", None, (), UNCLEAR),
     ],
 )
-def test_a_fail_is_judged_by_what_clients_were_told(before, held, replicas, result) -> None:
+def test_logged_fail_is_classified_by_the_earlier_results_of_clients(
+    before, held, replicas, result
+) -> None:
     """An earlier operation has succeeded (+), has failed (-), or is still under way (?)."""
     log = Log(held)
     for word in before.split():
@@ -97,7 +99,7 @@ def test_a_result_with_another_key_is_unclear_and_silence_is_a_timeout(is_logged
 
 
 @pytest.mark.slow
-def test_progress_is_only_broken_by_a_fail_that_is_known_to_be_wrong(tmp_path) -> None:
+def test_progress_is_violated_only_by_a_fail_that_is_known_to_be_wrong(tmp_path) -> None:
     """The store has its table under another name, loses one key, and logs another wrongly."""
     folder = edited(tmp_path / "own", old="auto &table = ht->hashTable;", new="auto &table = own;")
     edited(folder, "MP2Node.h", "vector<Node> ring;", "vector<Node> ring; map<string, string> own;")
@@ -106,7 +108,7 @@ def test_progress_is_only_broken_by_a_fail_that_is_known_to_be_wrong(tmp_path) -
 
     def standings(key: str, between: str = "") -> list[str]:
         timeline = f"AT 100 CREATE {key} old\n{between}\nAT 115 READ {key}"
-        verdicts = {one.name: one for one in judge_run(scenario_of(folder, timeline, 160), 1)}
+        verdicts = {prop.name: prop for prop in judge_run(scenario_of(folder, timeline, 160), 1)}
         return [verdicts[name].standing for name in ("consistency", "progress")]
 
     assert standings("coffee", "AT 105 DELETE coffee") == ["holds", "holds"]

@@ -23,15 +23,17 @@ COURSE = {
 }
 
 
-def test_the_test_solution_only_lacks_a_return() -> None:
+def test_review_of_the_sample_solution_finds_only_a_missing_return() -> None:
     review = node_code(SOLUTION).review
     line = line_of(SOLUTION, "finishUpThisNode", "MP1Node.h")
-    assert [one[:3] for one in review.warnings] == [("MP1Node.h", line, "return-type")]
+    assert [warning[:3] for warning in review.warnings] == [("MP1Node.h", line, "return-type")]
     assert not review.errors
     assert not review.hand_in
 
 
-def test_a_missing_include_plays_and_is_told(invoke: Invoke, tmp_path: Path) -> None:
+def test_solution_with_a_missing_include_runs_with_a_warning(
+    invoke: Invoke, tmp_path: Path
+) -> None:
     folder = edited(tmp_path / "mine", old=READ, new=RANDOM)
     [error] = node_code(folder).review.errors
     assert error[:3] == ("MP2Node.cpp", line_of(folder, "mt19937"), "error")
@@ -44,15 +46,15 @@ def test_a_missing_include_plays_and_is_told(invoke: Invoke, tmp_path: Path) -> 
 @pytest.mark.parametrize(
     ("line", "fails"), [("CFLAGS += -include random", False), ("-include more.mk", True)]
 )
-def test_a_header_that_the_makefile_forces_is_not_missed(tmp_path: Path, line, fails) -> None:
+def test_header_forced_by_the_makefile_is_not_reported_as_missing(
+    tmp_path: Path, line, fails
+) -> None:
     folder = edited(tmp_path / "mine", old=READ, new=RANDOM)
     edited(folder, "Makefile", "Application:", f"{line}\nApplication:")
     assert bool(node_code(folder).review.errors) is fails
 
 
-def test_a_grade_fails_if_make_does_although_the_runs_earn_all_points(
-    invoke: Invoke, tmp_path: Path
-) -> None:
+def test_grade_fails_if_make_fails_even_with_full_points(invoke: Invoke, tmp_path: Path) -> None:
     folder = edited(tmp_path / "mine", old=READ, new=RANDOM)
     result = invoke("grade", "create", "--node", str(folder))
     assert result.exit_code == 1
@@ -63,7 +65,7 @@ def test_a_grade_fails_if_make_does_although_the_runs_earn_all_points(
     assert invoke("grade", "create", "--node", str(SOLUTION)).exit_code == 0
 
 
-def test_an_include_that_was_added_to_the_framework_is_not_handed_in(tmp_path: Path) -> None:
+def test_review_reports_reliance_on_an_include_added_to_the_framework(tmp_path: Path) -> None:
     """It is told once.  One that only replaces a header of the course is not missed."""
     folder = edited(tmp_path / "mine", old=READ, new=f"{RANDOM}\nmt19937 another;")
     edited(folder, "Framework.h", "<string.h>", "<cstring>")
@@ -73,7 +75,7 @@ def test_an_include_that_was_added_to_the_framework_is_not_handed_in(tmp_path: P
         edited(folder, header, "Framework.h", "stdincludes.h")
     review = node_code(folder).review
     assert not review.errors
-    assert [one.line for one in review.hand_in if "#include" in one.text] == [
+    assert [note.line for note in review.hand_in if "#include" in note.text] == [
         line_of(folder, "mt19937")
     ]
 
@@ -90,9 +92,9 @@ def test_an_include_that_was_added_to_the_framework_is_not_handed_in(tmp_path: P
         ({"Pending.h": "", "MP1Node.cpp": '#include "Pending.h"'}, [1]),
     ],
 )
-def test_what_the_script_does_not_submit_is_named_if_it_is_needed(more, lost) -> None:
+def test_review_names_needed_code_that_the_script_does_not_submit(more, lost) -> None:
     texts = {name: COURSE.get(name, "") + more.get(name, "") for name in COURSE | more}
-    assert [one.line for one in lost_parts(NodeSources("MP1Node.cpp", texts))] == lost
+    assert [note.line for note in lost_parts(NodeSources("MP1Node.cpp", texts))] == lost
 
 
 @pytest.mark.parametrize(
@@ -107,7 +109,7 @@ def test_what_the_script_does_not_submit_is_named_if_it_is_needed(more, lost) ->
 def test_a_change_in_the_sources_of_the_course_is_named(file, text, lost, monkeypatch) -> None:
     monkeypatch.setattr(hand_in, "_CHECKSUMS", {f"{zlib.crc32(b'intNode::size(){return1;}'):08x}"})
     sources = NodeSources("MP1Node.cpp", COURSE | {file: text})
-    assert [one.line for one in lost_changes(sources)] == lost
+    assert [note.line for note in lost_changes(sources)] == lost
 
 
 def test_a_store_with_the_makefile_of_mp1_is_not_taken_for_mp1(tmp_path: Path) -> None:
@@ -116,10 +118,10 @@ def test_a_store_with_the_makefile_of_mp1_is_not_taken_for_mp1(tmp_path: Path) -
     assert not node_code(folder).operations
     (folder / "Application.h").write_text("MP2Node **mp2;")
     assert node_code(folder).operations
-    assert [one.file for one in node_code(folder).review.errors] == ["Makefile"]
+    assert [error.file for error in node_code(folder).review.errors] == ["Makefile"]
 
 
-def test_what_only_a_new_library_misses_is_told_and_fails_no_grade(tmp_path: Path) -> None:
+def test_include_needed_only_by_new_libraries_is_a_note_and_not_an_error(tmp_path: Path) -> None:
     folder = edited(tmp_path / "mine", old="#include", new="uint32_t early;\n#include")
     review = node_code(folder).review
-    assert (review.errors, [one[:2] for one in review.hand_in]) == ([], [("MP2Node.cpp", 1)])
+    assert (review.errors, [note[:2] for note in review.hand_in]) == ([], [("MP2Node.cpp", 1)])

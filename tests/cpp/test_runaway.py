@@ -67,7 +67,7 @@ def test_a_flood_stops_all_peers_in_the_same_way_each_time(flood: Path) -> None:
     scenario = scenario_of(flood, "AT 40 RESTART 1", peers=10)
     first, again = (events_of(scenario, NodeFailed, PeerFailed) for _ in range(2))
     assert first == again
-    crashes = [(one.tick, one.peer) for one in first if isinstance(one, PeerFailed)]
+    crashes = [(event.tick, event.peer) for event in first if isinstance(event, PeerFailed)]
     assert sorted(crashes) == [*((6, peer) for peer in range(1, 11)), (40, 1)]
     assert find_luck(scenario) is None
     stop = Recording(RunInputs.of(scenario), None).stop_at_crash()
@@ -86,28 +86,30 @@ def test_a_flood_stops_all_peers_in_the_same_way_each_time(flood: Path) -> None:
         ("leaks", "memory"),
     ],
 )
-def test_each_excess_stops_the_run_at_its_line(habits: Path, key: str, limit: str) -> None:
+def test_exceeding_a_limit_stops_the_run_and_names_the_line(
+    habits: Path, key: str, limit: str
+) -> None:
     stops = failures(habits, key)
-    assert {(one.limit, one.line) for one in stops} == {(limit, line_of(habits, f'"{key}"'))}
-    assert sorted(one.peer for one in stops) == [1, 2, 3, 4, 5]
+    assert {(stop.limit, stop.line) for stop in stops} == {(limit, line_of(habits, f'"{key}"'))}
+    assert sorted(stop.peer for stop in stops) == [1, 2, 3, 4, 5]
 
 
-def test_a_run_below_the_limits_or_of_older_rules_plays_on(habits: Path) -> None:
+def test_run_below_the_limits_or_under_older_rules_is_not_stopped(habits: Path) -> None:
     assert failures(habits, "chatty") == failures(habits, "sends", "RULES: 9") == []
 
 
 def test_an_allocation_of_a_nonsensical_size_is_an_ordinary_crash(habits: Path) -> None:
-    assert [one.limit for one in failures(habits, "nonsense")] == [None] * 3
+    assert [failure.limit for failure in failures(habits, "nonsense")] == [None] * 3
 
 
 def test_the_second_endless_loop_stops_the_run(habits: Path) -> None:
     first, *others = failures(habits, "loops")
     assert (first.line, first.limit) == (line_of(habits, '"loops"'), None)
     assert "never ends" in first.error
-    assert [one.limit for one in others] == ["time"] * 4
+    assert [stop.limit for stop in others] == ["time"] * 4
 
 
-def test_much_output_is_cut_and_stops_nothing(habits: Path) -> None:
+def test_excessive_output_is_truncated_without_stopping_the_run(habits: Path) -> None:
     events = events_of(scenario_of(habits, "AT 55 CREATE prints 1", 250), NodeFailed, NodePrinted)
-    assert {type(one) for one in events} == {NodePrinted}
+    assert {type(event) for event in events} == {NodePrinted}
     assert 20_000 < len(events) < 100_000

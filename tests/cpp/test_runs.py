@@ -45,7 +45,7 @@ CREATE = "AT 55 CREATE coffee black\n"
 def test_operations_get_the_results_that_the_solution_logs() -> None:
     timeline = CREATE + "AT 60 UPDATE coffee white\nAT 65 READ coffee\nAT 70 READ tea"
     ended = events_of(scenario_of(SOLUTION, timeline), OperationEnded)
-    assert [(one.tick, one.outcome, one.value) for one in ended] == [
+    assert [(event.tick, event.outcome, event.value) for event in ended] == [
         (57, "success", "black"),
         (62, "success", "white"),
         (67, "success", "white"),
@@ -53,25 +53,27 @@ def test_operations_get_the_results_that_the_solution_logs() -> None:
     ]
 
 
-def test_a_fail_for_lack_of_a_quorum_claims_nothing_about_the_key() -> None:
+def test_fail_for_lack_of_a_quorum_counts_as_a_timeout() -> None:
     timeline = CREATE + "AT 60 FAIL REPLICAS 2 coffee\nAT 61 READ coffee"
     assert events_of(scenario_of(SOLUTION, timeline), OperationEnded)[-1].outcome == "timeout"
 
 
-def test_the_ring_is_that_of_the_solution() -> None:
+def test_reported_replicas_match_the_ring_of_the_solution() -> None:
     timeline = "".join(f"AT 55 CREATE key{number} v\n" for number in range(30))
     scenario = scenario_of(SOLUTION, timeline, 60, peers=10)
     events = events_of(scenario, OperationStarted, ReplicaAnswered, CopyStored)
     for started in events[:30]:
         for kind in ReplicaAnswered, CopyStored:
-            peers = {one.peer for one in events if type(one) is kind and one.key == started.key}
+            peers = {
+                event.peer for event in events if type(event) is kind and event.key == started.key
+            }
             assert peers == {*started.replicas}
     keys = RunInputs.of(scenario).play().snapshot().keys
     assert len(keys) == 30
-    assert all(sorted(one.replicas) == one.holders for one in keys)
+    assert all(sorted(key.replicas) == key.holders for key in keys)
 
 
-def test_the_store_begins_when_the_course_starts_it() -> None:
+def test_operations_are_rejected_before_the_course_starts_the_store() -> None:
     scenario = scenario_of(SOLUTION, "AT 52 CREATE a 1\nAT 53 CREATE b 2", 60, peers=10)
     rejected, ended = events_of(scenario, ActionRejected, OperationEnded)
     assert rejected.reason == "The course starts the store at tick 53."
@@ -80,7 +82,7 @@ def test_the_store_begins_when_the_course_starts_it() -> None:
 
 def test_messages_have_the_names_of_the_enums_and_gossip_has_its_own_layer() -> None:
     sent = events_of(scenario_of(SOLUTION, CREATE, 60), MessagesSent, trace=True)
-    assert {(one.layer, kind) for one in sent for kind in one.kinds} == {
+    assert {(batch.layer, kind) for batch in sent for kind in batch.kinds} == {
         ("membership", "JOINREQ"),
         ("membership", "GOSSIP"),
         ("store", "CREATE"),
@@ -98,12 +100,12 @@ def test_messages_have_the_names_of_the_enums_and_gossip_has_its_own_layer() -> 
         "AT 70 DROP MESSAGES CREATE CHANCE 0.3",
     ],
 )
-def test_what_update_ring_sends_reaches_later_peers_in_the_same_tick(fault: str) -> None:
+def test_messages_from_update_ring_reach_later_peers_in_the_same_tick(fault: str) -> None:
     scenario = scenario_of(SOLUTION, f"{CREATE}AT 60 FAIL REPLICAS 1 coffee\n{fault}", 100)
     rerun = RunInputs.of(scenario).rerun()
     window = MessageQuery(70, 100, "store").answer(rerun)
     columns = window.ids, window.sources, window.targets, window.fates, window.arrivals
-    plain = [one for one in zip(*columns, strict=True) if one[3] == 0 and "+" not in one[0]]
+    plain = [row for row in zip(*columns, strict=True) if row[3] == 0 and "+" not in row[0]]
     assert len(plain) >= 2
     for name, source, target, _, arrival in plain:
         assert arrival == int(name.partition("s")[0]) + (source > target)
@@ -116,7 +118,7 @@ def test_what_update_ring_sends_reaches_later_peers_in_the_same_tick(fault: str)
 def test_a_fault_can_name_a_kind_of_gossip() -> None:
     scenario = scenario_of(SOLUTION, "AT 0 DROP MESSAGES JOINREQ UNTIL 9", 20)
     joined = events_of(scenario, MembersJoined)
-    assert min(one.tick for one in joined if one.observers != one.members) == 10
+    assert min(event.tick for event in joined if event.observers != event.members) == 10
 
 
 def test_why_names_the_functions_and_lines() -> None:
@@ -136,8 +138,10 @@ def test_the_solution_gets_the_points_of_its_assignment(tmp_path: Path) -> None:
     detector = edited(tmp_path / "mp1")
     for name in "MP2Node.cpp", "MP2Node.h":
         (detector / name).unlink()
-    reports = [grade_seed(scenarios_to_grade([load_run(one)]), 1) for one in (detector, SOLUTION)]
-    assert [(one.mp1.total, one.mp2.total) for one in reports] == [(90, 0), (0, 90)]
+    reports = [
+        grade_seed(scenarios_to_grade([load_run(folder)]), 1) for folder in (detector, SOLUTION)
+    ]
+    assert [(report.mp1.total, report.mp2.total) for report in reports] == [(90, 0), (0, 90)]
     assert reports[1].mp1.max == 0
 
 
@@ -146,15 +150,15 @@ def test_the_course_crashes_the_replicas_that_find_nodes_names(tmp_path: Path) -
     slow = edited(tmp_path / "slow", "MP1Node.cpp", "TREMOVE = 20", "TREMOVE = 200")
     scenario = load_run(shipped()["read"], slow).with_(ticks=230)
     events = events_of(scenario, OperationStarted, PeerFailed)
-    crashed = {one.peer for one in events if isinstance(one, PeerFailed)}
+    crashed = {event.peer for event in events if isinstance(event, PeerFailed)}
     assert crashed == {*events[100].replicas}
 
 
 def test_the_course_crashes_a_peer_after_its_turn() -> None:
     scenario = load_run(shipped()["singlefailure"], SOLUTION).with_(ticks=103)
     events = events_of(scenario, PeerFailed, MessagesSent, trace=True)
-    [crash] = [one for one in events if isinstance(one, PeerFailed)]
-    sent = [one.tick for one in events if one is not crash and crash.peer in one.sources]
+    [crash] = [event for event in events if isinstance(event, PeerFailed)]
+    sent = [event.tick for event in events if event is not crash and crash.peer in event.sources]
     assert crash.tick == max(sent) == 100
 
 
@@ -166,39 +170,45 @@ def test_a_message_waits_for_a_peer_that_starts_later(tmp_path: Path, rules, gre
     folder = edited(tmp_path / "mine", "MP1Node.cpp", "== 1;", greets)
     edited(folder, "MP1Node.cpp", "free(gossip);", 'if (!gossip->count) puts("hello");')
     scenario = scenario_of(folder, f"RULES: {rules}", ticks=6, peers=9)
-    assert [(one.tick, one.peer) for one in events_of(scenario, NodePrinted)] == greeted
+    assert [(event.tick, event.peer) for event in events_of(scenario, NodePrinted)] == greeted
     answer = WhyMessage("0m2").answer(RunInputs.of(scenario).rerun()).answer
     assert ("Peer 9 ran nodeLoop" if rules == 10 else "had not started") in answer
 
 
 @pytest.mark.parametrize(("rules", "order"), [(9, "321321"), (10, "321312")])
-def test_a_peer_that_receives_shuffles_the_messages_of_the_next(tmp_path, rules, order) -> None:
+def test_receiving_reorders_the_next_peers_messages_from_rules_10_on(
+    tmp_path, rules, order
+) -> None:
     sends = "== 1;\n  if (member->inGroup) for (int n : {1, 2, 3}) for (int id : {2, 3}) "
     sends += "send(id, MsgTypes(10 + n));"
     folder = edited(tmp_path / "mine", "MP1Node.cpp", "== 1;", sends)
     edited(folder, "MP1Node.cpp", "free(gossip);", 'printf("%d\\n", gossip->type - 10);')
     printed = events_of(scenario_of(folder, f"RULES: {rules}", ticks=2, peers=3), NodePrinted)
-    assert "".join(one.text for one in sorted(printed, key=lambda one: one.peer)) == order
+    assert "".join(event.text for event in sorted(printed, key=lambda event: event.peer)) == order
 
 
-def test_restarts_pauses_and_leaving() -> None:
+def test_peers_can_restart_with_their_keys_pause_leave_and_join() -> None:
     timeline = (
         "AT 58 FAIL 2\nAT 59 RESTART 2 KEEP\nAT 60 PAUSE 3 UNTIL 65\nAT 70 LEAVE 4\nAT 71 JOIN 6"
     )
     keys = "".join(f"AT 55 CREATE key{number} v\n" for number in range(9))
     events = events_of(scenario_of(SOLUTION, keys + timeline), CopyStored, PeerLeft, NodeFailed)
     before, after = (
-        {one.key for one in events if type(one) is CopyStored and (one.peer, one.tick) == (2, tick)}
+        {
+            event.key
+            for event in events
+            if type(event) is CopyStored and (event.peer, event.tick) == (2, tick)
+        }
         for tick in (56, 59)
     )
     assert before == after != set()
-    assert [one for one in events if type(one) is not CopyStored] == [PeerLeft(70, 4)]
+    assert [event for event in events if type(event) is not CopyStored] == [PeerLeft(70, 4)]
 
 
-def test_member_lists_follow_member_list_if_nothing_is_logged(tmp_path: Path) -> None:
+def test_removals_are_read_from_the_member_list_if_not_logged(tmp_path: Path) -> None:
     silent = edited(tmp_path / "silent", "MP1Node.cpp", "log->logNodeRemove", "// ")
     removed = events_of(scenario_of(silent, "AT 20 FAIL 4", 50), MembersRemoved)
-    assert sorted((*one.observers, *one.members) for one in removed) == [
+    assert sorted((*event.observers, *event.members) for event in removed) == [
         (n, 4) for n in (1, 2, 3, 5)
     ]
 
@@ -239,7 +249,7 @@ def test_a_mistake_crashes_its_peer_and_quotes_the_line(faulty, key, line, error
     assert (crash.tick, crash.peer, lost.outcome, later.outcome) == (55, 2, "lost", "success")
 
 
-def test_the_log_ends_with_the_first_crash_as_that_of_the_course_does(faulty: Path) -> None:
+def test_log_ends_at_the_first_crash_as_in_the_course(faulty: Path) -> None:
     scenario = scenario_of(faulty, "AT 55 READ null\nAT 60 CREATE a 1")
     RunInputs.of(scenario).play([log := DebugLog(store=True)])
     assert "READ OPERATION KEY: null" in log.lines[-1].text
@@ -249,13 +259,15 @@ def test_the_log_ends_with_the_first_crash_as_that_of_the_course_does(faulty: Pa
 def test_the_end_of_the_process_crashes_all_peers(faulty: Path) -> None:
     scenario = scenario_of(faulty, "AT 55 READ quit\nAT 60 RESTART 1")
     failures = events_of(scenario, NodeFailed)
-    assert [(one.tick, one.peer) for one in failures] == [(55, peer) for peer in range(1, 6)]
+    assert [(failure.tick, failure.peer) for failure in failures] == [
+        (55, peer) for peer in range(1, 6)
+    ]
     assert "the process of all peers has ended" in failures[0].text
 
 
-def test_output_is_told_by_peer_and_tick(faulty: Path) -> None:
+def test_output_is_reported_by_peer_and_tick(faulty: Path) -> None:
     scenario = scenario_of(faulty, "AT 55 READ print VIA 2\nAT 56 READ large VIA 3", 60)
-    said = [one for one in events_of(scenario, NodePrinted, NodeSaid) if one.tick >= 55]
+    said = [event for event in events_of(scenario, NodePrinted, NodeSaid) if event.tick >= 55]
     assert said[:2] == [NodePrinted(55, 2, "one line"), NodePrinted(55, 2, "and a half")]
     assert said[2].text.startswith("The message of MP2Node.cpp:8 is lost: it has 4,0")
 
@@ -263,31 +275,35 @@ def test_output_is_told_by_peer_and_tick(faulty: Path) -> None:
 # --- repeating --------------------------------------------------------------------------------
 
 
-def test_chance_and_clocks_come_from_the_seed(faulty: Path) -> None:
+def test_random_numbers_and_clocks_are_determined_by_the_seed(faulty: Path) -> None:
     scenario = scenario_of(faulty, "AT 20 DROP 0.1\nAT 55 READ chance VIA 1", 60)
     first, again, other = (events_of(scenario, seed=seed, trace=True) for seed in (1, 1, 2))
     assert first == again
     drawn = [
-        next(one for one in events if type(one) is PeerLogged and one.tick == 55).text.split()
+        next(
+            event for event in events if type(event) is PeerLogged and event.tick == 55
+        ).text.split()
         for events in (first, other)
     ]
-    assert all(one != two for one, two in zip(*drawn, strict=True))
+    assert all(left != right for left, right in zip(*drawn, strict=True))
     assert len({state_hash(RunInputs.of(scenario).play(until=57)) for _ in range(2)}) == 1
 
 
 @pytest.mark.parametrize(("rules", "readings"), [(8, 1), (9, 2)])
-def test_peers_that_read_a_fine_clock_in_one_tick_get_other_times(faulty, rules, readings) -> None:
+def test_peers_read_different_precise_times_in_one_tick_from_rules_9_on(
+    faulty, rules, readings
+) -> None:
     """Else all that seed `rand` from it would gossip to the same members."""
     timeline = f"RULES: {rules}\nAT 55 READ chance VIA 1\nAT 55 READ chance VIA 2"
     logged = events_of(scenario_of(faulty, timeline, 56), PeerLogged)
-    assert len({one.text.split()[-1] for one in logged if one.tick == 55}) == readings
+    assert len({event.text.split()[-1] for event in logged if event.tick == 55}) == readings
 
 
 def test_uninitialised_bytes_in_a_message_are_no_finding() -> None:
     assert examine_memory(scenario_of(SOLUTION, CREATE, 60)) is None
 
 
-def test_what_changes_no_grade_is_no_finding(faulty: Path) -> None:
+def test_memory_check_ignores_differences_that_cannot_change_a_grade(faulty: Path) -> None:
     """A printed address, and the `replica` that the course's own `Message` leaves unset."""
     assert examine_memory(scenario_of(faulty, "AT 55 READ address\nAT 56 READ replica", 60)) is None
 
@@ -307,7 +323,7 @@ def test_a_read_of_uninitialised_memory_is_a_finding(faulty, has_tool, monkeypat
     assert (f"MP2Node.cpp:{line}: `if (key == " in finding) == has_tool
 
 
-def test_a_solution_that_does_not_repeat_plays_with_a_warning(faulty: Path) -> None:
+def test_nondeterministic_solution_runs_with_a_warning(faulty: Path) -> None:
     """As one that depends on addresses does in a container."""
     check_determinism(scenario := scenario_of(faulty, "AT 55 READ process", 60))
     assert examine_memory(scenario).startswith("faulty does not play the same run twice here")
@@ -334,11 +350,11 @@ def test_no_process_outlives_its_run(monkeypatch: pytest.MonkeyPatch) -> None:
     del rerun
     assert len(started) >= 4
     assert all(
-        one.poll() is not None and not os.path.exists(folder or "") for one, folder in started
+        child.poll() is not None and not os.path.exists(folder or "") for child, folder in started
     )
 
 
-def test_the_code_travels_to_workers() -> None:
+def test_cpp_code_can_be_pickled_for_workers() -> None:
     code = node_code(SOLUTION)
     packed = pickle.dumps(code)
     del LOADED[code.reference]

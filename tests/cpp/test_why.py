@@ -33,7 +33,7 @@ def test_no_answer_about_a_random_run_has_a_false_fact(seed):
     assert [false for some in judge_facts("C++", seed, Counter()) for false in some] == []
 
 
-def test_replicas_that_lack_the_key_are_named_with_what_to_mend(tmp_path):
+def test_why_names_the_replicas_that_lack_the_key_and_the_defect_to_fix(tmp_path):
     folder = edited(tmp_path / "mp2", old="  stabilizationProtocol();\n")
     run = run_of(folder, "CRUD_TEST: READ\nKEYS: 3", 300)
     run.defects = ["Lost copies are not replaced"]
@@ -43,7 +43,9 @@ def test_replicas_that_lack_the_key_are_named_with_what_to_mend(tmp_path):
     assert defect.title in run.defects
     assert any(isinstance(step.fact, NoCopySent) for step in told.steps)
     later = checked(explain_check(run.inputs, "read.4", 300, advise=causes_of_check), run)
-    handled = {run.messages[one.id].transaction for step in later.steps for one in step.messages}
+    handled = {
+        run.messages[message.id].transaction for step in later.steps for message in step.messages
+    }
     assert told.transaction not in handled  # an earlier read is no attempt at a repair
     (cause,) = causes_of_check(run.inputs, "read.4")  # `invalidKey` is read in the same tick
     assert cause.peer in later.facts[0].detail.agreed  # It should have sent the copies.
@@ -52,7 +54,7 @@ def test_replicas_that_lack_the_key_are_named_with_what_to_mend(tmp_path):
     assert (told.question.endswith("not succeed?"), told.steps[-1].fact.logged) == (True, "fail")
 
 
-def test_a_dead_peer_that_gossip_brings_back_leads_to_the_line_that_adds_it(tmp_path):
+def test_why_names_the_line_that_adds_a_dead_peer_back_from_gossip(tmp_path):
     removal = "log->logNodeRemove("
     folder = edited(
         tmp_path / "mp1", "MP1Node.cpp", removal, f"heartbeats.erase(list[i].id); {removal}"
@@ -60,7 +62,7 @@ def test_a_dead_peer_that_gossip_brings_back_leads_to_the_line_that_adds_it(tmp_
     run = run_of(folder, "SINGLE_FAILURE: 0", 170)
     told = checked(WhyProperty("completeness").answer(run.inputs.rerun()), run)
     assert told.without == ("AT 100 FAIL HALF",)
-    again = [one.fact for one in told.steps if isinstance(one.fact, ListChanged)][-1]
+    again = [step.fact for step in told.steps if isinstance(step.fact, ListChanged)][-1]
     assert again.trigger.startswith("handled GOSSIP")
     assert again.place.endswith(f"MP1Node.cpp:{line_of(folder, 'logNodeAdd', 'MP1Node.cpp')}")
 

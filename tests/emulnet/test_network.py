@@ -40,9 +40,7 @@ def lost_share(probability: float, layer: str) -> float:
 @pytest.mark.slow
 @pytest.mark.parametrize("layer", ["membership", "store"])
 @pytest.mark.parametrize("probability", [0.0, 0.005, 0.29, 0.57, 1.0])
-def test_each_message_is_lost_with_the_probability_asked_for(
-    probability: float, layer: str
-) -> None:
+def test_messages_are_lost_with_the_given_probability(probability: float, layer: str) -> None:
     # not rounded down to a whole percent, as the course's 0.29 -> 28 % and 0.005 -> 0 %
     assert lost_share(probability, layer) == pytest.approx(probability, abs=0.01)
     assert (lost_share(probability, layer) == 0.0) == (probability == 0.0)
@@ -63,7 +61,7 @@ def test_a_partition_cuts_between_groups_and_nothing_else() -> None:
     assert network.membership_traffic().fates == [IN_FLIGHT] * len(pairs)
 
 
-def test_messages_arrive_in_the_order_in_which_they_were_sent() -> None:
+def test_messages_arrive_in_sending_order() -> None:
     network = EmulNet(3, ["gossip"])
     sent = [(1, 2, Reply(number, True, None)) for number in range(50)]
     for envelope in sent:
@@ -72,7 +70,7 @@ def test_messages_arrive_in_the_order_in_which_they_were_sent() -> None:
     assert network.store_in_flight == sent
 
 
-def test_no_number_and_no_size_of_messages_is_too_large() -> None:
+def test_network_does_not_limit_the_number_or_size_of_messages() -> None:
     # the course's network silently refuses the 30,001st message and anything over 4,000 bytes
     network = EmulNet(2, ["gossip"])
     long = Reply(1, True, ((1, 1, 1), "x" * 100_000))  # type: ignore[arg-type]
@@ -90,7 +88,7 @@ def test_a_peer_s_message_to_itself_cannot_be_lost() -> None:
     assert network.store_traffic().fates == [IN_FLIGHT, LOST]
 
 
-def test_each_message_has_a_fate_of_its_own() -> None:
+def test_loss_is_drawn_independently_for_each_message() -> None:
     network = network_with(2, Effect(LOST, probability=0.5))
     histories = set()
     for tick in range(20):

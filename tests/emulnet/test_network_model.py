@@ -81,7 +81,7 @@ def named(messages: list[Message]) -> list[tuple[int, int]]:
 
 @settings(max_examples=150)
 @given(world=st.lists(ticks, min_size=2, max_size=12))
-def test_what_arrives_and_when_is_what_the_model_says(world: list[Tick]) -> None:
+def test_deliveries_and_their_ticks_match_the_model(world: list[Tick]) -> None:
     network = EmulNet(SIZE, ["gossip"])
     models = [NetworkModel(SIZE, layer) for layer in (0, 1)]
     for now, tick in enumerate(world):

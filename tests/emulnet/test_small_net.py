@@ -16,10 +16,10 @@ PEERS = np.arange(1, SIZE + 1)
 
 
 def some_links(random):
-    one, other = (tuple(random.sample(range(1, SIZE + 1), random.randint(1, 3))) for _ in "12")
-    sides = [(one, other, None), (one, None, None), (None, other, None)]
+    group, other = (tuple(random.sample(range(1, SIZE + 1), random.randint(1, 3))) for _ in "12")
+    sides = [(group, other, None), (group, None, None), (None, other, None)]
     sources, targets, others = random.choice(
-        [*sides, (one, None, "targets"), (None, one, "sources")]
+        [*sides, (group, None, "targets"), (None, group, "sources")]
     )
     return random.choice([None, LinkSet(sources, targets, random.random() < 0.5, others)])
 
@@ -33,12 +33,12 @@ def general_effect(random):
     sides = {"places": np.array(random.choices(range(3), k=SIZE))}
     whom = random.choice([circle, sides, *[{"links": some_links(random)}] * 3])
     whats = [{"fate": LOST}, {"fate": CUT}, {"copies": 1}, {"copies": 2}, {"overtaken": True}]
-    one, other = random.choices([*whats, {"late": some_ticks(random)}, {}], k=2)
+    first, other = random.choices([*whats, {"late": some_ticks(random)}, {}], k=2)
     rhythm = random.choice([(0, 1, 1), (0, 1, 1), (1, 2, 3)])
     if random.random() < 0.2:
         return Effect(**whom, clogged=True, rhythm=rhythm)
     chance = random.choice([0.3, 0.7, 1.0])
-    return Effect(**whom, **one | other, probability=chance, rhythm=rhythm)
+    return Effect(**whom, **first | other, probability=chance, rhythm=rhythm)
 
 
 def effect_on_a_kind(random):
@@ -73,6 +73,6 @@ def play(network, seed):
 
 
 @pytest.mark.slow
-def test_under_all_faults_at_once():
+def test_small_net_matches_emulnet_under_random_combined_faults():
     for seed in range(200):
         assert [*play(SmallNet(SIZE), seed)] == [*play(EmulNet(SIZE, ()), seed)], seed

@@ -41,7 +41,7 @@ def records(*events: AnyEvent) -> list[str]:
     return [line.text for line in log_of(*events).lines]
 
 
-def test_the_first_lines_are_those_of_the_course() -> None:
+def test_log_begins_like_the_log_of_the_course() -> None:
     """A magic line, an empty line, and a first record without an address."""
     assert log_of(START).text() == ("131\n\n [0] APP\n 2.0.0.0:0 [0] APP\n 3.0.0.0:0 [0] APP")
     assert (
@@ -112,13 +112,13 @@ def test_failures_of_half_a_group_are_spelt_with_blanks() -> None:
     ]
 
 
-def test_a_leaving_peer_logs_it() -> None:
+def test_leaving_peer_logs_one_line() -> None:
     assert records(PeerLeaving(200, 4), PeerLeft(210, 4)) == [
         " 4.0.0.0:0 [200] Leaving the group..."
     ]
 
 
-def test_operations_show_the_key_and_the_value_if_it_is_known() -> None:
+def test_operation_lines_show_the_key_and_any_known_value() -> None:
     assert records(
         OperationStarted(100, 1, "create", "0DRJK", "value19", 1, (1, 2, 3), 2),
         OperationStarted(150, 2, "read", "0DRJK", "value19", 7, (1, 2, 3), 2),
@@ -147,7 +147,9 @@ def test_operations_show_the_key_and_the_value_if_it_is_known() -> None:
         ("delete", False, "delete fail at time 151, transID=101, key=0DRJK"),
     ],
 )
-def test_results_of_replicas_and_coordinators(kind: str, ok: bool, line: str) -> None:
+def test_results_of_replicas_and_coordinators_have_the_format_of_the_course(
+    kind: str, ok: bool, line: str
+) -> None:
     outcome: Outcome = "success" if ok else "failure"
     assert records(
         ReplicaAnswered(151, 101, kind, "0DRJK", "value19", 6, ok),
@@ -155,7 +157,7 @@ def test_results_of_replicas_and_coordinators(kind: str, ok: bool, line: str) ->
     ) == [f" 6.0.0.0:0 [151] server: {line}", f" 7.0.0.0:0 [151] coordinator: {line}"]
 
 
-def test_a_timeout_is_a_fail_and_a_lost_operation_is_silent() -> None:
+def test_timeout_is_logged_as_a_fail_and_a_lost_operation_is_not_logged() -> None:
     assert records(
         OperationEnded(235, 139, "read", "0DRJK", None, 10, "timeout", 1, 1),
         OperationEnded(235, 140, "read", "0DRJK", None, 10, "lost", 1, 1),

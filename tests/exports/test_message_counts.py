@@ -18,7 +18,7 @@ def counts(peers: int, ticks: int, store: bool = False) -> MessageCounts:
     return counter
 
 
-def test_lines_have_ten_pairs_and_the_last_one_nine_blanks() -> None:
+def test_lines_have_ten_pairs_and_a_final_line_of_nine_blanks() -> None:
     block = "node   2 " + (" (   2,    1)" * 10 + "\n" + " " * 9) * 2
     block += "\nnode   2 sent_total     40  recv_total     20\n\n"
     assert counts(2, 20).text().endswith("\n\n" + block)
@@ -37,7 +37,7 @@ def test_a_course_run_has_the_size_of_the_original() -> None:
     assert text.count("\n") == 10 * (71 + 2)
 
 
-def test_peer_67_is_special() -> None:
+def test_peer_67_gets_the_special_format_of_the_course() -> None:
     assert (
         "node  67 special    0   67   66\nspecial    1   67   66\n\n"
         "node  67 sent_total    134  recv_total    132\n\n"

@@ -31,7 +31,7 @@ def trace(text: str = TEXT, span: range | None = None) -> list[dict[str, Any]]:
 
 
 @pytest.mark.slow
-def test_every_event_has_what_its_phase_needs() -> None:
+def test_every_event_has_the_fields_required_by_its_phase() -> None:
     for event in trace():
         assert {"ph", "name", "ts", "pid", "tid"} <= set(event), event
         assert NEEDS[event["ph"]] <= set(event), event
@@ -68,7 +68,7 @@ def test_both_ends_of_an_arrow_lie_in_a_slice() -> None:
     delayed = [e for e in flows.values() if e["f"]["ts"] - e["s"]["ts"] > TICK]
     assert delayed, "a delayed message has a longer arrow"
     for spans in slices.values():
-        assert all(one[1] <= two[0] for one, two in pairwise(spans))
+        assert all(earlier[1] <= later[0] for earlier, later in pairwise(spans))
 
 
 def test_all_operations_and_actions_are_shown() -> None:
@@ -93,7 +93,7 @@ def test_an_operation_that_began_before_the_trace_has_both_ends() -> None:
 
 
 @pytest.mark.slow
-def test_too_many_messages_are_an_error_before_the_first_piece() -> None:
+def test_too_many_messages_raise_an_error_before_any_output() -> None:
     rerun = run_of("MAX_NNB: 1000\nTICKS: 5000\n")
     with pytest.raises(ExportTooLargeError, match=r"choose at most [0-9]+ ticks"):
         next(trace_json(rerun, range(rerun.until)))

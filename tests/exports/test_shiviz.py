@@ -40,7 +40,7 @@ def log_of(text: str, seed: int | None = None, span: range = range(1000)) -> lis
     return parsed(b"".join(shiviz_log(rerun, span)).decode())
 
 
-def test_every_line_can_be_read_and_counts_its_host() -> None:
+def test_every_line_parses_and_increments_the_clock_of_its_host() -> None:
     lines = log_of(SMALL)
     counted: dict[str, int] = {}
     for line in lines:

@@ -87,5 +87,5 @@ def test_exported_events_equal_the_recording_of_a_run() -> None:
 def test_every_export_is_the_same_each_time() -> None:
     rerun = run_of(TEXT)
     for export in FORMATS.values():
-        one, other = (b"".join(export.write(rerun, range(15, 35))) for _ in range(2))
-        assert one == other != b""
+        first, other = (b"".join(export.write(rerun, range(15, 35))) for _ in range(2))
+        assert first == other != b""

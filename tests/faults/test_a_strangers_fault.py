@@ -52,23 +52,23 @@ def events() -> list[AnyEvent]:
     return found
 
 
-def test_it_is_a_line_of_a_conf_and_printed_as_it_was_read() -> None:
+def test_custom_fault_is_parsed_from_a_conf_and_printed_back() -> None:
     [fault] = parse_scenario(f"MAX_NNB: 6\n{LINE.lower().replace('at', 'AT')}\n", "x").timeline
     assert fault == Mute(60, 3, until=90)
     assert str(fault) == LINE
 
 
-def test_what_is_wrong_with_its_line_is_said() -> None:
+def test_invalid_line_of_a_custom_fault_is_explained() -> None:
     with pytest.raises(ScenarioError, match="MUTE needs a peer from 1 to 6, found '7'; write MUTE"):
         parse_scenario("MAX_NNB: 6\nAT 60 MUTE 7\n", "x")
 
 
 @pytest.mark.slow
-def test_it_is_offered_explained_and_completed(tmp_path: Path) -> None:
+def test_custom_fault_appears_in_the_palette_and_in_editor_completion(tmp_path: Path) -> None:
     with application(Config(tmp_path)) as client:
         faults = client.get("/api/faults").json
     assert faults is not None
-    [form] = [one for one in faults if one["words"] == "MUTE"]
+    [form] = [entry for entry in faults if entry["words"] == "MUTE"]
     assert (form["title"], form["does"], form["ends"]) == ("Mute peer", "cuts", "HEAL")
     assert [field["kind"] for field in form["fields"]] == ["peer", "until"]
     assert form["paragraph"].startswith("Nobody hears the peer")
@@ -76,7 +76,7 @@ def test_it_is_offered_explained_and_completed(tmp_path: Path) -> None:
     assert word.example == "MUTE 3 or MUTE 3 UNTIL 200"
 
 
-def test_it_begins_works_and_ends() -> None:
+def test_custom_fault_begins_and_ends_at_its_ticks() -> None:
     told = [event for event in events() if isinstance(event, FaultBegan | FaultEnded)]
     assert [(event.tick, event.fault) for event in told] == [
         (60, Mute(60, 3, 90)),
@@ -84,7 +84,7 @@ def test_it_begins_works_and_ends() -> None:
     ]
 
 
-def test_pictures_and_the_timeline_tell_of_it() -> None:
+def test_custom_fault_appears_in_snapshots_and_on_the_timeline() -> None:
     cluster = Cluster(scenario_of(6), actions=[Mute(60, 3)])
     while cluster.tick <= 60:
         cluster.step()
@@ -99,7 +99,7 @@ def test_pictures_and_the_timeline_tell_of_it() -> None:
     assert "Peer 3 is heard again." in texts
 
 
-def test_it_is_the_answer_to_why() -> None:
+def test_why_names_a_custom_fault_as_the_cause() -> None:
     scenario = parse_scenario(f"MAX_NNB: 6\nTICKS: 120\n{LINE}\n", "mute")
     told = WhyDetection("suspect", 1, 3).answer(RunInputs.of(scenario).rerun(120))
     assert LINE in told.answer

@@ -85,5 +85,5 @@ def test_contradictions_are_refused_with_their_line(lines: str, sentence: str) -
         "AT 90 JOIN 11\nAT 100 CUT FROM 11 TO OTHERS\nAT 110 PAUSE 11",
     ],
 )
-def test_what_fits_together_is_taken(lines: str) -> None:
+def test_compatible_fault_lines_are_accepted(lines: str) -> None:
     assert len(parse_scenario(TEN + lines, "my").timeline) == lines.count("AT ")

@@ -55,10 +55,10 @@ def inputs(*lines):
 def changes(*lines):
     """What is heard only without these lines, and what only with them."""
     calm, other = (
-        [tuple(one) for runner in inputs(*some).play().nodes for one in runner.node.heard]
+        [tuple(heard) for runner in inputs(*some).play().nodes for heard in runner.node.heard]
         for some in ((), lines)
     )
-    missing = [one for one in calm if one not in other or other.remove(one)]
+    missing = [heard for heard in calm if heard not in other or other.remove(heard)]
     return missing, other
 
 
@@ -74,41 +74,41 @@ def changes(*lines):
         ("9 DROP MESSAGE ping FROM 2 TO 1", [], []),
     ],
 )
-def test_just_one_message_is_hit(line, missing, added):
+def test_single_message_fault_affects_only_the_chosen_message(line, missing, added):
     assert changes(line) == (missing, added)
 
 
-def test_a_kind_is_hit_while_the_fault_lasts_but_not_on_the_way_to_oneself():
+def test_fault_on_a_kind_affects_messages_while_active_except_self_messages():
     missing, added = changes("10 DELAY MESSAGES pong BY 2-4 UNTIL 20")
     assert missing == [("pong", to, sent, 1, 0) for to in (2, 3) for sent in range(10, 20)]
-    assert sorted(one[:4] for one in added) == [one[:4] for one in missing]
-    assert {one[4] for one in added} == {2, 3, 4}
+    assert sorted(heard[:4] for heard in added) == [heard[:4] for heard in missing]
+    assert {heard[4] for heard in added} == {2, 3, 4}
 
 
-def test_a_chance_is_drawn_for_each_message_whatever_else_happens():
+def test_fault_chance_is_drawn_per_message_regardless_of_links_and_duration():
     lost, _ = changes("0 DROP MESSAGES ping CHANCE 0.5")
     assert 25 <= len(lost) <= 55
     narrower, _ = changes("0 DROP MESSAGES ping CHANCE 0.5 FROM 1 TO 2 UNTIL 15")
-    assert narrower == [one for one in lost if one[1] == 2 and one[2] < 15]
+    assert narrower == [heard for heard in lost if heard[1] == 2 and heard[2] < 15]
 
 
-def test_faults_add_up():
+def test_several_faults_on_one_message_combine():
     lines = "9 DELAY 2 UNTIL 10", "9 DELAY MESSAGE pong BY 3", "9 DUPLICATE MESSAGE pong AFTER 4"
-    assert [one[4] for one in changes(*lines)[1] if one[:2] == ("pong", 2)] == [5, 9]
+    assert [heard[4] for heard in changes(*lines)[1] if heard[:2] == ("pong", 2)] == [5, 9]
     assert changes("9 DUPLICATE MESSAGE pong", "9 DROP MESSAGE pong") == changes(
         "9 DROP MESSAGE pong"
     )
 
 
-def test_the_fault_of_one_message_ends_with_it():
+def test_single_message_fault_ends_after_its_message():
     inputs("0 DROP MESSAGE ping").play([events := Events()])
-    assert [one.tick for one in events if isinstance(one, FaultEnded)] == [6]
+    assert [event.tick for event in events if isinstance(event, FaultEnded)] == [6]
 
 
 @pytest.mark.parametrize(
     "links", ["FROM 1,2 TO 2,3", "BETWEEN 1 AND OTHERS", "FROM OTHERS TO 2,4", "FROM ALL TO 3"]
 )
-def test_links_mean_what_they_mean_for_other_faults(links):
+def test_message_faults_select_the_same_links_as_other_faults(links):
     peers = np.arange(1, 5)
     effect = parse_action(f"CUT {links}", 0).effect(Peers(peers, peers))
     rows, ends, _ = compile_effects([(0, effect)], peers)
@@ -117,12 +117,12 @@ def test_links_mean_what_they_mean_for_other_faults(links):
         assert effect.links.connects(source + 1, target + 1) == expected
 
 
-def test_an_unknown_kind_is_refused():
+def test_unknown_message_kind_is_refused():
     with pytest.raises(ScenarioError, match="of the kind 'pingg'; did you mean ping"):
         inputs("9 DROP MESSAGE pingg")
     cluster = inputs().cluster()
     cluster.inject(parse_action("DROP MESSAGES vote", 0))
-    [rejected] = [one for one in cluster.step() if isinstance(one, ActionRejected)]
+    [rejected] = [event for event in cluster.step() if isinstance(event, ActionRejected)]
     assert rejected.reason == "No message is of the kind 'vote'; the kinds are ping, pong."
 
 
@@ -130,7 +130,7 @@ def test_all_kinds_that_the_store_sends_can_be_named():
     lines = "20 CREATE tea a", "30 JOIN 5", "45 LEAVE 2", "50 FAIL 3", "60 UPDATE tea b"
     scenario = parse_scenario("MAX_NNB: 4\nTICKS: 120\nAT " + "\nAT ".join(lines), "all")
     RunInputs.of(scenario).play([events := Events()], trace=True)
-    sent = {kind for one in events if isinstance(one, MessagesSent) for kind in one.kinds}
+    sent = {kind for event in events if isinstance(event, MessagesSent) for kind in event.kinds}
     assert len(sent) > 8
     assert sent <= {*scenario.message_kinds}
 
@@ -144,12 +144,14 @@ def test_a_run_is_the_same_tick_by_tick_and_in_one_go():
     assert [*map(repr, at_once)] == [*map(repr, by_tick)]
     assert state_hash(whole) == state_hash(stepped)
     run.play([traced := Events()], trace=True)
-    sent = [one for one in traced if isinstance(one, MessagesSent)]
-    hit = {(kind, fate) for one in sent for kind, fate in zip(one.kinds, one.fates, strict=True)}
-    assert {one for one in hit if one[1]} == {("join-reply", 1), ("gossip", 3)}
+    sent = [event for event in traced if isinstance(event, MessagesSent)]
+    hit = {
+        (kind, fate) for batch in sent for kind, fate in zip(batch.kinds, batch.fates, strict=True)
+    }
+    assert {pair for pair in hit if pair[1]} == {("join-reply", 1), ("gossip", 3)}
 
 
-def test_an_explanation_names_the_line_and_offers_lines_for_just_that_message():
+def test_message_explanation_offers_faults_for_the_message_and_names_an_applied_fault():
     offered = WhyMessage("9s8").answer(inputs().rerun()).faults
     assert offered[0] == "DROP MESSAGE ping NUMBER 2 FROM 1 TO 3"
     assert [changes(f"9 {line}") for line in offered] == [
@@ -162,10 +164,10 @@ def test_an_explanation_names_the_line_and_offers_lines_for_just_that_message():
     assert not lost.faults
 
 
-def test_the_demo_shows_what_its_remark_says():
+def test_single_messages_demo_has_the_outcomes_described_in_its_comment():
     RunInputs.of(load_scenario(shipped()["single-messages"])).play([events := Events()])
-    ended = [one for one in events if isinstance(one, OperationEnded)]
-    assert [(one.outcome, one.value) for one in ended] == [
+    ended = [event for event in events if isinstance(event, OperationEnded)]
+    assert [(event.outcome, event.value) for event in ended] == [
         *(("success", value) for value in ("green", "black", "white", "white")),
         ("timeout", None),
         ("success", "white"),

@@ -11,7 +11,7 @@ every_fault = pytest.mark.parametrize("fault", FAULTS, ids=lambda fault: fault.n
 
 
 @every_fault
-def test_its_line_is_composed_from_its_words_and_fields(fault: FaultForm) -> None:
+def test_line_composed_from_a_fault_form_parses(fault: FaultForm) -> None:
     line = fault.line()
     assert str(parse_action(line, 100, peers=10)) == f"AT 100 {line}"
 
@@ -24,21 +24,23 @@ def test_optional_fields_may_be_left_empty(fault: FaultForm) -> None:
 
 
 @every_fault
-def test_what_ends_it_is_a_line_about_the_same_peer(fault: FaultForm) -> None:
+def test_line_that_ends_a_fault_parses(fault: FaultForm) -> None:
     if fault.ends:
         examples = {field.name: field.example for field in fault.fields}
         parse_action(fault.ends.format(**examples), 100, peers=11)
 
 
 @every_fault
-def test_it_is_explained_in_a_paragraph_that_fits_the_form(fault: FaultForm) -> None:
+def test_fault_has_an_explanation_that_fits_the_form(fault: FaultForm) -> None:
     assert 0 < len(fault.paragraph) < 500
     assert " Watch " not in fault.summary
     assert f"{fault.paragraph} Watch ".startswith(f"{fault.summary} Watch ")  # that is optional
 
 
-@pytest.mark.parametrize("fault", [one for one in FAULTS if one.demo], ids=lambda one: one.name)
-def test_its_demo_shows_it(fault: FaultForm) -> None:
+@pytest.mark.parametrize(
+    "fault", [fault for fault in FAULTS if fault.demo], ids=lambda fault: fault.name
+)
+def test_demo_of_a_fault_contains_the_fault(fault: FaultForm) -> None:
     verb = fault.words.split()[0]
     scenario = load_scenario(shipped()[fault.demo])
     course = scenario.single_failure is not None or scenario.crud_test in ("READ", "UPDATE")
@@ -46,7 +48,7 @@ def test_its_demo_shows_it(fault: FaultForm) -> None:
     assert verb in shown or (course and verb == "FAIL")
 
 
-def test_names_and_titles_are_unique_and_every_verb_of_a_fault_is_there() -> None:
+def test_palette_has_unique_names_and_titles_and_covers_every_fault_verb() -> None:
     assert (
         len({fault.name for fault in FAULTS})
         == len({fault.title for fault in FAULTS})

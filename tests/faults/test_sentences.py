@@ -71,7 +71,7 @@ WORDS = {
 
 
 @pytest.mark.parametrize("words", WORDS)
-def test_a_fault_has_a_mark_where_it_begins_and_where_it_ends(words: str) -> None:
+def test_fault_has_timeline_marks_at_its_beginning_and_end(words: str) -> None:
     fault, historian = parse_action(words, 60), HistoryBuilder()
     historian.on_event(FaultBegan(60, fault, range(1, 11)))
     historian.on_event(FaultEnded(80, fault))
@@ -80,7 +80,7 @@ def test_a_fault_has_a_mark_where_it_begins_and_where_it_ends(words: str) -> Non
     assert marks == [(60, lane, peer, begins), (80, lane, peer, ends)]
 
 
-def test_what_gives_way_to_another_of_its_kind_is_not_told_to_end() -> None:
+def test_fault_replaced_by_another_of_its_kind_gets_no_end_mark() -> None:
     loss, more, historian = (
         parse_action("DROP 0.1", 60),
         parse_action("DROP 0.2", 80),
@@ -114,5 +114,5 @@ def test_a_restart_says_whether_the_store_has_survived() -> None:
         ("RESTART 5", "Restart without disk"),
     ],
 )
-def test_its_name_follows_from_how_it_is_written(line: str, name: str) -> None:
+def test_fault_name_depends_on_its_arguments(line: str, name: str) -> None:
     assert parse_action(line, 60).name == name

@@ -84,9 +84,9 @@ def scenario(text: str) -> None:
 def _entries(text: str) -> list[object]:
     found = parse_entries(text, ErrorCollector(""), SETTINGS)
     return [
-        SETTINGS[one.key].read(one.value) if one.key else parse_line(one.value)
-        for one in found
-        if one.key != "NODE"
+        SETTINGS[entry.key].read(entry.value) if entry.key else parse_line(entry.value)
+        for entry in found
+        if entry.key != "NODE"
     ]
 
 
@@ -152,14 +152,14 @@ def targets(folder: Path) -> dict[str, tuple[Callable[[bytes], object], list[byt
     started = (folder / "read" / "events.jsonl").read_bytes().partition(b"\n")[0]
     typed = sorted((Path(__file__).parents[1] / "scenario" / "typed").iterdir())
     confs = [
-        re.sub(rb"(?m)^#.*\n", b"", one.read_bytes()) for one in [*shipped().values(), *typed * 4]
+        re.sub(rb"(?m)^#.*\n", b"", path.read_bytes()) for path in [*shipped().values(), *typed * 4]
     ]
-    lessons = [one.read_bytes() for one in sorted(TESTCASES_DIR.glob("lessons/*.toml"))]
+    lessons = [path.read_bytes() for path in sorted(TESTCASES_DIR.glob("lessons/*.toml"))]
     facts = [re.sub(r" \(.*?\)", "", form).encode() for form in FORMS]
     wide = [confs[0].decode().encode(code) for code in ("utf-16", "utf-32", "utf-16-be")]
     return {
         "scenario": (text(scenario), confs),
-        "action": (text(action), [one.usage()[-1].encode() for one in VERBS.values()]),
+        "action": (text(action), [verb.usage()[-1].encode() for verb in VERBS.values()]),
         "value": (text(value), b"1,000 0.25 10% 1/3 0x1p-2 1-5,7 yes 1e3".split()),
         "condition": (text(parse_prediction), [*facts, b"tick 1 after 1-5 ticks"]),
         "lesson": (text(lambda source: parse_lesson(source, "fuzz")), lessons),
@@ -200,7 +200,7 @@ def main(inputs: int, folder: Path, seed: int) -> int:
                 refused += 1
             except (Exception, Slow) as error:
                 frames = traceback.extract_tb(error.__traceback__)
-                last = ([one for one in frames if "ringscope" in one.filename] or frames)[-1]
+                last = ([frame for frame in frames if "ringscope" in frame.filename] or frames)[-1]
                 kind = f"{name}-{type(error).__name__}-{Path(last.filename).stem}-{last.lineno}"
                 if len(data) < smallest.get(kind, len(data) + 1):
                     smallest[kind] = len(data)

@@ -23,7 +23,7 @@ from ringscope.site.javascript import TranslationError, translate
 
 @pytest.mark.slow
 @given(st.binary(min_size=40, max_size=40), st.integers(0, 40), st.integers(0, 2**32 - 1))
-def test_hashes_are_those_of_the_package(data: bytes, length: int, seed: int) -> None:
+def test_browser_hashes_equal_the_hashes_of_mmh3(data: bytes, length: int, seed: int) -> None:
     key = data[:length]
     assert stand_in.hash(key, seed, signed=False) == mmh3.hash(key, seed, signed=False)
     assert stand_in.hash64(key, seed, signed=False) == mmh3.hash64(key, seed, signed=False)
@@ -53,7 +53,7 @@ def accumulate(row):
 
 
 @pytest.mark.parametrize(("kernel", "named"), [(halve, "/ 2"), (accumulate, "np.cumsum")])
-def test_what_cannot_be_translated_is_named(kernel: object, named: str) -> None:
+def test_translation_error_names_the_unsupported_code(kernel: object, named: str) -> None:
     with pytest.raises(TranslationError, match=named):
         translate([kernel])
 

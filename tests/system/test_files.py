@@ -16,7 +16,7 @@ only_windows = pytest.mark.skipif(not system.IS_WINDOWS, reason="POSIX replaces 
 
 
 @only_windows
-def test_a_file_is_replaced_as_soon_as_its_reader_lets_go(tmp_path, monkeypatch):
+def test_file_is_replaced_as_soon_as_its_reader_closes(tmp_path, monkeypatch):
     (file := tmp_path / "grades.csv").write_bytes(b"old")
     with file.open("rb") as reader:
         monkeypatch.setattr(files.time, "sleep", lambda _: reader.close())
@@ -33,7 +33,7 @@ def test_a_file_that_stays_open_is_kept_and_named(tmp_path, monkeypatch):
         replace_file(file, b"new")
     assert refusal.value.filename == str(file)
     assert files.reason_of(refusal.value).endswith("has the file open, close it")
-    assert {one.name: one.read_bytes() for one in tmp_path.iterdir()} == {"grades.csv": b"old"}
+    assert {path.name: path.read_bytes() for path in tmp_path.iterdir()} == {"grades.csv": b"old"}
 
 
 def test_a_folder_has_one_lock_at_a_time(tmp_path):
@@ -45,7 +45,7 @@ def test_a_folder_has_one_lock_at_a_time(tmp_path):
     assert [*tmp_path.iterdir()] == []
 
 
-def test_asking_whether_files_can_be_created_leaves_none(tmp_path):
+def test_can_create_in_leaves_no_file_behind(tmp_path):
     assert files.can_create_in(tmp_path)
     assert not files.can_create_in(tmp_path / "missing")
     assert [*tmp_path.iterdir()] == []
@@ -60,7 +60,9 @@ with ScratchFolder() as folder:
 """
 
 
-def test_the_folder_of_a_killed_process_is_removed_and_one_in_use_is_not(tmp_path, monkeypatch):
+def test_scratch_folder_of_a_killed_process_is_removed_but_a_used_folder_is_kept(
+    tmp_path, monkeypatch
+):
     monkeypatch.setenv("TMPDIR", str(tmp_path))
     monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
     with ScratchFolder() as in_use:

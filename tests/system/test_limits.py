@@ -64,7 +64,7 @@ def test_a_worker_ends_when_its_processor_time_is_used_up(compute):
 
 @pytest.mark.slow
 @pytest.mark.skipif(system.IS_MAC, reason="macOS does not limit memory")
-def test_a_worker_gets_no_more_memory_than_it_may_have(compute):
+def test_worker_cannot_exceed_its_memory_limit(compute):
     with pytest.raises(ProblemError, match=r"more memory than the server allows|more than 1 GB"):
         compute(ENOUGH, 1500, memory=1_000_000_000)
 
@@ -76,7 +76,7 @@ def test_a_time_limit_interrupts_an_endless_regular_expression():
     assert [*map(signal.getsignal, signal.valid_signals())] == handlers
 
 
-def test_a_time_limit_counts_no_waiting():
+def test_time_limit_does_not_count_waiting():
     with time_limit(0.2), closing(socket.create_server(("127.0.0.1", 0))) as silent:
         silent.settimeout(0.4)
         with pytest.raises(TimeoutError):

@@ -34,7 +34,7 @@ child.wait()
 """
 
 
-def test_a_child_is_this_python_itself_and_no_launcher():
+def test_child_is_the_python_process_and_not_a_launcher():
     child, connection = start_connected([sys.executable, "-c", ECHO])
     with child, connection:
         assert connection.recv(1000).decode() == repr((os.getpid(), child.pid, sys.prefix))
@@ -60,7 +60,7 @@ def test_ctrl_c_ends_the_wait_for_a_result(monkeypatch):
         wait()
 
 
-def test_a_timeout_within_the_work_is_its_result(monkeypatch):
+def test_timeout_raised_by_a_task_is_propagated(monkeypatch):
     monkeypatch.setattr(signals, "IS_WINDOWS", True)
     failed = Future()
     failed.set_exception(TimeoutError("of the work"))
@@ -68,6 +68,6 @@ def test_a_timeout_within_the_work_is_its_result(monkeypatch):
         result_of(failed)
 
 
-def test_an_ending_is_told_as_its_system_knows_it():
+def test_exit_code_and_windows_crash_status_are_described():
     assert ending_of(3) == "ended with exit code 3"
     assert ending_of(3221225477) == "crashed with status 0xC0000005"

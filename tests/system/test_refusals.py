@@ -37,7 +37,7 @@ def on_windows(tmp_path, monkeypatch):
         "grade-program cpp", "serve --grade-programs", "serve --guest-programs", "bench",
     ],
 )  # fmt: skip
-def test_a_command_points_to_wsl(command):
+def test_posix_only_command_on_windows_points_to_wsl(command):
     result = CliRunner().invoke(main, command.split())
     assert result.exit_code == 2
     [sentence] = result.output.splitlines()
@@ -50,7 +50,7 @@ def test_new_program_writes_its_files_and_points_to_wsl():
     assert ADVICE in result.stderr
 
 
-def test_the_library_does_so_too():
+def test_grader_library_on_windows_points_to_wsl():
     with pytest.raises(grader.GraderError, match=ADVICE):
         grader.Batch([], options=None, jobs=1)
 
@@ -70,7 +70,7 @@ for file in sorted(top.rglob("[!_]*.py")):
 
 @pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "win32", reason="only Windows lacks the modules of POSIX")
-def test_all_other_modules_can_be_imported():
+def test_all_portable_modules_can_be_imported_on_windows():
     assert b"server.web.app" in subprocess.check_output([sys.executable, "-c", IMPORT_ALL])
 
 

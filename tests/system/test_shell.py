@@ -39,7 +39,7 @@ def on_windows(monkeypatch):
         ("my logs\\", "'my logs/'"),
     ],
 )
-def test_a_word_is_quoted_for_powershell_if_it_needs_that(word, written):
+def test_word_is_quoted_for_powershell_only_if_needed(word, written):
     assert shell.command_line(["ringscope", word]) == f"ringscope {written}"
 
 
@@ -76,7 +76,7 @@ def test_a_pipe_gets_utf_8_and_line_feeds_whatever_the_code_page(code_page, tmp_
 
 
 @pytest.mark.slow
-def test_a_reader_that_has_seen_enough_causes_no_error():
+def test_closing_the_output_pipe_early_prints_no_error():
     command = python_command("ringscope.cli", "export", "read", "--format", "jsonl")
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as export:
         assert export.stdout.readline().startswith(b'{"event"')

@@ -110,7 +110,7 @@ def server(wine, tmp_path_factory):
         yield running
 
 
-def test_the_main_job_why_and_a_lesson_in_a_browser(server):
+def test_main_job_why_and_a_lesson_work_in_a_browser(server):
     def visit():
         still = {"viewport": main_job.SMALL_LAPTOP, "reduced_motion": "reduce"}
         with browsing() as browser, closing(Tabs(browser, server.url, PATIENCE)) as tabs:
@@ -125,7 +125,7 @@ def test_the_main_job_why_and_a_lesson_in_a_browser(server):
         thread.submit(visit).result()
 
 
-def test_a_scenario_with_crlf_is_uploaded_and_plays_as_on_linux(server, tmp_path):
+def test_uploaded_scenario_with_crlf_gives_the_same_log_as_on_linux(server, tmp_path):
     file = {"file": ("read.conf", main_job.READ_CONF.replace("\n", "\r\n"))}
     run = server.ask("POST", "/runs", files=file, data={"tick": 700}).json()["id"]
     rs.run(main_job.READ_CONF).save(tmp_path)
@@ -137,7 +137,7 @@ def test_a_worker_grades_an_uploaded_log(server):
     assert graded["official"]["total"] == 40
 
 
-def test_silent_connections_beyond_the_limit_make_room_for_a_request(server):
+def test_idle_connections_beyond_the_limit_are_closed_to_serve_a_request(server):
     """Else it would be answered only when they time out, and so all of them would be closed."""
     address = "127.0.0.1", int(server.url.rpartition(":")[2])
     with ExitStack() as stack:
@@ -156,7 +156,7 @@ def test_a_search_of_the_server_finds_the_bug_of_a_python_node(wine, folder):
         assert server.get(f"/runs/{run}/grade")["verdict"]["outcome"] == "failed"
 
 
-def test_workers_end_with_a_killed_server_and_the_next_one_ends_at_ctrl_c(wine, folder):
+def test_workers_end_with_a_killed_server_and_a_restarted_server_ends_at_ctrl_c(wine, folder):
     with serving(wine, folder) as killed:
         run = killed.post("/runs", scenario="read", tick=150, paused=True)["id"]
         killed.post(f"/runs/{run}/actions", line="FAIL 3")
@@ -182,7 +182,7 @@ def files_in(folder):
     return {file.relative_to(folder).as_posix(): file.read_bytes() for file in files}
 
 
-def test_run_writes_the_same_bytes_and_ids(wine, folder):
+def test_run_writes_the_same_bytes_and_ids_as_on_linux(wine, folder):
     command = "run", "read", "mine.py", "--jobs", "1", "--out"
     said = wine.run(wine.ringscope, *command, "windows", cwd=folder)
     ids = re.findall(r"run (\w{16})", on_linux(*command, "linux", cwd=folder))
@@ -196,13 +196,13 @@ def test_grade_gives_full_marks(wine):
     assert "Passed (90 + 90 of" in wine.run(wine.ringscope, "grade", "--jobs", "1")
 
 
-def test_a_sweep_on_two_workers_writes_the_same_table(wine, folder):
+def test_sweep_on_two_workers_writes_the_same_table_as_on_linux(wine, folder):
     command = "sweep", "singlefailure", "--measure", "detection", "--seeds", "1-4", "--jobs", "2"
     wine.run(wine.ringscope, *command, "--out", "windows.csv", cwd=folder)
     assert (folder / "windows.csv").read_bytes() == on_linux(*command).encode()
 
 
-def test_a_search_on_two_workers_finds_the_same(wine, folder):
+def test_search_on_two_workers_gives_the_same_finding_as_on_linux(wine, folder):
     command = "hunt", "mine.py", "--jobs", "2", "--out"
     wine.run(wine.ringscope, *command, "windows", cwd=folder, code=1)
     on_linux(*command, "linux", cwd=folder, code=1)
@@ -221,7 +221,7 @@ print(json.dumps([run.id, run._repr_html_()[:7], "<script" in page]))
 """
 
 
-def test_the_library_runs_and_its_dashboard_ends_with_it(wine, folder):
+def test_library_runs_and_its_dashboard_ends_with_the_script(wine, folder):
     (folder / "notebook.py").write_text(NOTEBOOK)
     with wine.started(wine.python, "notebook.py", cwd=folder) as notebook:
         output, errors = notebook.process.communicate("", PATIENCE)
@@ -230,7 +230,7 @@ def test_the_library_runs_and_its_dashboard_ends_with_it(wine, folder):
         assert notebook.has_ended(SECONDS_TO_END)
 
 
-def test_what_differs_between_systems_works_there(wine, folder):
+def test_system_tests_pass_on_windows(wine, folder):
     scratch = f"--basetemp={windows_path(folder / 'tests')}"
     pytest_ = "-B", "-m", "pytest", "-p", "no:cacheprovider", scratch
     wine.run(wine.python, *pytest_, "tests/system", cwd=ROOT)
