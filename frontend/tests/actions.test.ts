@@ -17,7 +17,7 @@ describe("timeline lines", () => {
     expect(quote(text)).toBe(quoted);
   });
 
-  it("take typed quotes off, and keep those of a key", () => {
+  it("remove typed quotation marks, but keep those that belong to a key", () => {
     expect(['"café"', "“café”", "'cafe\u0301'"].map(typedWord)).toEqual(["café", "café", "café"]);
     expect(["“a”", "a:", "e\u0301"].map(quote)).toEqual(['"“a”"', '"a:"', '"e\\\u0301"']);
   });

@@ -21,14 +21,14 @@ beforeEach(async () => {
   address = await import("../src/routing/addressBar");
 });
 
-it("names a moment by its last tick, or by the number of ticks after which it is", async () => {
+it("the URL parameters tick=226 and after=227 name the same moment", async () => {
   const { parseUrl, formatUrl } = await import("../src/routing/routes");
   const [last, after] = ["?tick=226", "?after=227"].map((query) => parseUrl("/runs/a", query)!);
   expect(after).toEqual(last);
   expect(formatUrl(after!)).toBe("/runs/a?tick=226");
 });
 
-it("is updated immediately after a pause", () => {
+it("the address bar is updated immediately after an idle period", () => {
   address.scheduleUrl("/runs/a?tick=1");
   expect(written).toEqual(["/runs/a?tick=1"]);
   vi.runAllTimers();
@@ -36,7 +36,7 @@ it("is updated immediately after a pause", () => {
   expect(written).toEqual(["/runs/a?tick=1", "/runs/a?tick=2"]);
 });
 
-it("is updated at most 100 times in 30 seconds, and then shows the last URL", () => {
+it("the address bar is updated at most 100 times in 30 seconds, and ends with the last URL", () => {
   for (let tick = 0; tick < 3000; tick++) {
     address.scheduleUrl(`/runs/a?tick=${tick}`);
     vi.advanceTimersByTime(10);
@@ -47,13 +47,13 @@ it("is updated at most 100 times in 30 seconds, and then shows the last URL", ()
   expect(written.at(-1)).toBe("/runs/a?tick=2999");
 });
 
-it("is not updated with the current URL", () => {
+it("the address bar is not rewritten with the current URL", () => {
   address.scheduleUrl("/runs/a");
   address.scheduleUrl("/runs/a?tick=1");
   expect(written).toEqual(["/runs/a?tick=1"]);
 });
 
-it("is up to date after a flush, and unchanged after a cancelled update", () => {
+it("the address bar is up to date after a flush, and unchanged after a cancelled update", () => {
   address.scheduleUrl("/runs/a?tick=1");
   address.scheduleUrl("/runs/a?tick=2");
   address.flushUrl();

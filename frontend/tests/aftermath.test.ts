@@ -21,13 +21,13 @@ describe("an intervention", () => {
   const [read, second] = [action(104, "READ k", { is_fault: false }), action(120, "FAIL 8")];
   const ACTIONS = [action(10, "FAIL 1"), CRASH, read, second];
 
-  it("joins faults that are close together, and leaves out operations and what is still to come", () => {
+  it("joins faults that are close together, and omits operations and future faults", () => {
     expect(interventionAt(ACTIONS, 200, 30)).toEqual({ first: 100, last: 120, faults: [CRASH, second] });
     expect(interventionAt(ACTIONS, 120, 30)?.faults).toEqual([CRASH]);
     expect(interventionAt([read], 200, 30)).toBeNull();
   });
 
-  it("is over when the group has had its time and no property is open, or after four times as long", () => {
+  it("ends after the recovery time if no property is open, and at the latest after four times as long", () => {
     const late = [REPAIR[0]!, change(150, "replicas", "holds")];
     expect([settledAt(100, REPAIR, 30, 129), settledAt(100, REPAIR, 30, 500)]).toEqual([null, 130]);
     expect([settledAt(100, late, 30, 149), settledAt(100, late, 30, 500)]).toEqual([null, 150]);
@@ -46,7 +46,7 @@ describe("an intervention", () => {
   });
 });
 
-describe("the aftermath", () => {
+describe("the summary of a fault's consequences", () => {
   const SAME = { operations: [], checks: [], marks_a: [], marks_b: [] };
   const violation = (tick: number, detail: string) => mark(tick, { kind: "violated", detail });
   const failed = [{ id: "read.1", max: 9, points: 0 }] as Check[];
@@ -63,18 +63,18 @@ describe("the aftermath", () => {
       ...over,
     });
 
-  it("tells of removal, repair and the grade", () => {
+  it("reports the removal, the repair and the grade", () => {
     expect(told({ grade: { failed: [], isFinal: true } })).toEqual({
       text: "You crashed peer 7 at tick 100: all had removed it 22 ticks later, every key had its copies again 25 ticks later, and that cost no points.",
       isBad: false,
     });
   });
 
-  it("tells only what has happened by then", () => {
+  it("reports only events up to the given tick", () => {
     expect(told({ until: 105, isOver: false }).text).toBe("You crashed peer 7 at tick 100: some keys lack copies.");
   });
 
-  it("does not call a loss a repair", () => {
+  it("reports a lost key as lost, not as repaired", () => {
     const properties = [...REPAIR, change(101, "durability", "violated")];
     expect(
       told({
@@ -94,7 +94,7 @@ describe("the aftermath", () => {
     });
   });
 
-  it("looks ahead to a check, but not to harm that the pictures do not show yet", () => {
+  it("predicts a failing check, but omits harm that happens after the shown tick", () => {
     const comparison = {
       operations: [111, 125].map((ended) => ({ a: null, b: { ...timedOut, ended } })),
       checks: [{ section: "mp2", check: "read.1", a: 9, b: 0, most: 9 }],
@@ -108,14 +108,14 @@ describe("the aftermath", () => {
     expect(at(113)).toContain("live peers were taken for dead");
   });
 
-  it("does not call a timeout free of cost while the checks are open", () => {
+  it("does not say that a timeout cost no points while the checks are undecided", () => {
     const comparison = { ...SAME, operations: [{ a: { ...timedOut, outcome: "success" as const }, b: timedOut }] };
     expect(told({ comparison, grade: { failed: [], isFinal: false } }).text).toBe(
       "You crashed peer 7 at tick 100: 1 operation got no answer, and the checks have yet to judge that.",
     );
   });
 
-  it("does not blame a click for what happens without it, too", () => {
+  it("does not blame an injected fault for failures that also happen without it", () => {
     const marks = [mark(100, { peer: 7, injected: true }), mark(110, { peer: 1 }), REMOVAL];
     const operations = [{ a: timedOut, b: { ...timedOut, ended: 112 } }];
     const comparison = {
@@ -130,11 +130,11 @@ describe("the aftermath", () => {
     });
   });
 
-  it("claims no innocence before the runs are compared", () => {
+  it("does not call a fault harmless before the runs are compared", () => {
     expect(told({ marks: [], properties: [], comparison: null }).text).toBe("You crashed peer 7 at tick 100.");
   });
 
-  it("names any fault", () => {
+  it("lists several faults of different kinds", () => {
     const intervention = {
       first: 100,
       last: 110,
@@ -150,7 +150,7 @@ describe("the aftermath", () => {
   });
 });
 
-it("Crash a peer takes the selected peer, else a live holder of the key in question, else the last member", () => {
+it("the crash button picks the selected peer, else a live holder of the shown key, else the last member", () => {
   const [peers, keys] = [[peer(1), peer(2), peer(3, { state: "failed" }), peer(4)], [key("a", { holders: [1, 2, 3] })]];
   expect(chooseVictim(peers, keys, { type: "peer", peer: 1 }, "a")).toBe(1);
   expect([chooseVictim(peers, keys, null, "a"), chooseVictim(peers, keys, { type: "key", key: "a" })]).toEqual([2, 2]);

@@ -12,11 +12,11 @@ it("the ticks in which something happens get most of the timeline", () => {
   expect([READ.shareOf(0), READ.shareOf(700)]).toEqual([0, 1]);
 });
 
-it("a click finds the tick that is drawn there", () => {
+it("converting a tick to a timeline position and back gives the same tick", () => {
   for (let tick = 0; tick <= 700; tick++) expect(READ.tickAt(READ.shareOf(tick))).toBeCloseTo(tick);
 });
 
-it("ticks in which events are due keep their room, and without any event all do", () => {
+it("the timeline does not compress ticks with scheduled events, or a run without events", () => {
   expect(timeAxis([0, 700], [], [50, 300]).quiet).toEqual([
     [0, 42],
     [316, 700],

@@ -14,20 +14,20 @@ it.each([
   [[done("create", 100), done("update", 107)], 105, "FAIL REPLICAS 1 a"],
   [[done("create", 100)], 95, "FAIL REPLICAS 1 a"],
   [[], 1, "CUT BETWEEN 1 AND OTHERS"],
-])("a run is made to fail just before its key is first needed: case %#", (operations, tick, line) => {
+])("a challenge starts just before its key is first needed: case %#", (operations, tick, line) => {
   expect(challengeOf(STORE, operations, graded(0, 1))).toMatchObject({ tick, suggestion: { line } });
 });
 
-it("a test of the member lists is made to fail by its members, even if it has keys", () => {
+it("a challenge for a membership test targets no key, even if the run has keys", () => {
   expect(challengeOf(STORE, [done("create", 100)], graded(3, 0))).toMatchObject({ tick: 1, key: null });
 });
 
-it("a key that does not exist yet is not said to have replicas", () => {
+it("a challenge does not mention replicas of a key that does not exist yet", () => {
   const { text } = challengeOf(STORE, [done("create", 100)], graded(0, 1))!.suggestion;
   expect(text).toBe("Crash 1 of the 3 peers that are to store a");
 });
 
-it("nothing is promised without a grade or a key, or if no peer would be left", () => {
+it("there is no challenge without a grade or a key, or if no peer would be left", () => {
   expect(challengeOf(STORE, [], graded(0, 0))).toBeNull();
   expect(challengeOf({ ...STORE, peers: 2 }, [done("read", 9)], graded(0, 1))).toBeNull();
 });

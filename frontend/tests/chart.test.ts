@@ -17,6 +17,6 @@ it("a zoomed line reaches both edges", () => {
   expect(pointsWithin(countPoints(10, [1, 2, 2, 2, 2, 3, 4]), 12, 13).map(({ x }) => x)).toEqual([11, 15]);
 });
 
-it("an axis of shares has round fractions", () => {
+it("an axis of fractions has round tick values", () => {
   expect(roundNumbers(0, 0.35, 0.08, 0)).toEqual([0, 0.1, 0.2, 0.3]);
 });

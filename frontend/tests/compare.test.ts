@@ -68,11 +68,11 @@ it("events of only one run are sorted by tick", () => {
   expect(events).toEqual(["A3", "B5", "A9"]);
 });
 
-it("shared marks exclude those of only one run", () => {
+it("shared marks exclude marks that only one run has", () => {
   expect(sharedMarks([mark(1), mark(2)], [mark(2)])).toEqual([mark(1)]);
 });
 
-it("different settings have the value of each run", () => {
+it("a differing setting is listed with its value in each run", () => {
   const found = (...settings: Comparison["settings"]) => ({ settings }) as Comparison;
   const fanout = (b: string) => ({ name: "FANOUT", a: "1", b });
   expect(settingsOf([found(fanout("2")), found(fanout("3"))])).toEqual([{ name: "FANOUT", values: ["1", "2", "3"] }]);

@@ -24,7 +24,7 @@ test.each([
   [6, 2.571],
   [20, 2.093],
   [100, 1.984],
-])("the interval of %i runs has the t of the tables", (n, t) => {
+])("the confidence interval of %i runs uses the tabulated t value", (n, t) => {
   const { y, high } = estimate(Array.from({ length: n }, (_, i) => (i % 2 ? 21 : 19)));
   expect((high! - y) * Math.sqrt(n - 1)).toBeCloseTo(t, 2);
 });
@@ -33,7 +33,7 @@ const FANOUT = { setting: "FANOUT", values: ["1", "4"] };
 const runsOf = (value: string, ...all: (number | null)[]) =>
   all.map((latency, i) => ({ values: { FANOUT: value }, seed: i + 1, numbers: { latency } }));
 
-test("a point is the mean of what was measured, and stands for the closest run", () => {
+test("a point is the mean of the measured values, and refers to the closest run", () => {
   const [many, single] = meanCurves([...runsOf("1", 1, null, 5, 12), ...runsOf("4", 3)], [FANOUT], "latency")[0]!
     .points;
   expect(many).toMatchObject({ x: 1, y: 6, run: { seed: 3 }, label: "mean of 3 of 4 runs" });
@@ -53,10 +53,10 @@ test.each([
   [[0, 0, 0, 0, 50], [0, 0, 0, 0, 0], `${WITH}, these runs show no clear difference.`],
   [[9, 9, 9, 9, null], [3, 3, 3, 3, 3], `${WITH}, these runs show no clear difference.`],
   [[9, 9], [3, 3], "A conclusion needs at least 5 seeds for each point."],
-])("the conclusion from %j and %j says only what the intervals support", (one, four, sentence) =>
-  expect(conclusions([...runsOf("1", ...one), ...runsOf("4", ...four)], [FANOUT], ["latency"])).toEqual([sentence]),
+])("the conclusion from %j and %j says only what the intervals support", (single, four, sentence) =>
+  expect(conclusions([...runsOf("1", ...single), ...runsOf("4", ...four)], [FANOUT], ["latency"])).toEqual([sentence]),
 );
 
-test("a text stays text in a spreadsheet", async () => {
+test("exported text is not interpreted as a formula by a spreadsheet", async () => {
   expect(await csvFile([["=1+1", 'a, "b"', null, -1]]).text()).toBe(`'=1+1,"a, ""b""",,-1\n`);
 });

@@ -11,7 +11,7 @@ const crash = (tick: number, peer: number) => mark(tick, { peer, text: "Never re
 const creates = (ended: (n: number) => number) =>
   Array.from({ length: 100 }, (_, n) => operation(n + 1, { kind: "create", ended: ended(n), outcome: "success" }));
 
-it("a hundred creates are one line, whether they end together or one after the other", () => {
+it("the feed groups a hundred creates into one line, whether they end together or in sequence", () => {
   expect(
     lines(
       [],
@@ -26,8 +26,8 @@ it("a hundred creates are one line, whether they end together or one after the o
   ).toEqual(["109 good: 100 creates succeed"]);
 });
 
-it("no failure hides in a crowd of successes", () => {
-  const all = creates(() => 104).map((one) => (one.transaction === 50 ? { ...one, outcome: "timeout" as const } : one));
+it("the feed lists failures separately from a group of successes", () => {
+  const all = creates(() => 104).map((op) => (op.transaction === 50 ? { ...op, outcome: "timeout" as const } : op));
   expect(lines([], all, [], [70])).toEqual([
     "104 bad: Create of a gets a wrong answer",
     "104 doubtful: Create of a times out",
@@ -35,14 +35,14 @@ it("no failure hides in a crowd of successes", () => {
   ]);
 });
 
-it("a failure that the course's test wants is not red, and neither is a crash", () => {
+it("the feed shows neither an expected failure nor a crash in red", () => {
   expect(lines([crash(5, 2)], [operation(1, { ended: 15, outcome: "timeout" })], [1])).toEqual([
     "15 plain: Read of a times out, as expected",
     "5 fault: Peer 2 crashes",
   ]);
 });
 
-it("crowds that are mixed in time are still one line each", () => {
+it("the feed shows interleaved groups of events as one line each", () => {
   const marks = Array.from({ length: 40 }, (_, n) =>
     mark(50 + (n >> 3), {
       lane: "detection",
@@ -56,14 +56,14 @@ it("crowds that are mixed in time are still one line each", () => {
   ]);
 });
 
-it("a person's own crash is told from the scenario's", () => {
+it("the feed distinguishes the user's crash from the scenario's crash", () => {
   expect(lines([crash(5, 2), { ...crash(5, 3), injected: true }], [])).toEqual([
     "5 fault: You crash peer 3",
     "5 fault: Peer 2 crashes",
   ]);
 });
 
-it("peers that fall together are named, or counted if they are many", () => {
+it("the feed names peers that crash together, or counts them if there are many", () => {
   const half = Array.from({ length: 500 }, (_, n) => crash(100, n + 20));
   expect(lines([crash(5, 10), crash(5, 2), ...half], [])).toEqual([
     "100 fault: 500 peers crash",
@@ -71,14 +71,14 @@ it("peers that fall together are named, or counted if they are many", () => {
   ]);
 });
 
-it("what a peer says stays its own words, and replaces ours about its role", () => {
+it("the feed shows a peer's own text unchanged, instead of the generated line about its role", () => {
   const said = mark(7, { lane: "said", kind: "said", peer: 9, text: "Peer 9: I suspect peer 5." });
   expect(lines([mark(7, { lane: "role", kind: "role", peer: 9, text: "Peer 9 becomes leader." }), said], [])).toEqual([
     "7 plain: Peer 9: I suspect peer 5",
   ]);
 });
 
-it("an exception is only mentioned", () => {
+it("the feed shows only the brief text of an exception", () => {
   const text = "mine.py:3: KeyError: 1. Peer 2 crashed in on_ping at tick 4, while it handled ping() from peer 1.";
   expect(
     lines(
@@ -88,12 +88,12 @@ it("an exception is only mentioned", () => {
   ).toEqual(["4 bad: Peer 2 raised an exception in on_ping"]);
 });
 
-it("a fail that a student's code has logged is not called a timeout", () => {
+it("the feed does not call a failure logged by a student's code a timeout", () => {
   const logged = operation(1, { ended: 15, outcome: "timeout", logged: "fail" });
   expect(lines([], [logged])).toEqual(["15 bad: Read of a is logged as a fail"]);
 });
 
-it("a violation is dated, and left to the guarantees", () => {
+it("the feed shows a violation with its tick but without its details", () => {
   const text = "Accuracy is violated. Peer 1 removed peer 2.";
   const violated = mark(61, { kind: "violated", lane: "property", detail: "accuracy", text });
   expect(lines([violated], [])).toEqual(["61 bad: Accuracy is violated"]);
@@ -101,7 +101,7 @@ it("a violation is dated, and left to the guarantees", () => {
 
 const NOT_JUDGED = { expected: new Set<number>(), wrong: new Set<number>() };
 
-it("a wait of the store names the peers, and leaves its cure to the headline", () => {
+it("the feed names the peers that the store waits for, but omits the suggested fix", () => {
   const wait = mark(60, { kind: "wait", detail: "progress", text: "The store waits for peers 2 and 3. Restart them." });
   const change = { tick: 61, name: "progress", kind: "wait", peers: [2, 3] } as unknown as PropertyChange;
   expect(feedEvents([wait], [], [change], NOT_JUDGED)[0]!.text).toBe("The store waits for peers 2 and 3");
@@ -119,7 +119,7 @@ describe("a list that has no room for all lines", () => {
   const all = feedLines(events, events.length);
   const ticks = (room: number, size = 1) => chooseLines(all, room, () => size).map(({ tick }) => tick);
 
-  it("knows the user's faults and operations", () => {
+  it("recognizes the user's faults and operations", () => {
     expect(all.filter(({ isOwn }) => isOwn).map(({ tick }) => tick)).toEqual([30, 12]);
   });
 

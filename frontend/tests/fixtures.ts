@@ -198,8 +198,8 @@ export const check = (id: string, over: Partial<Check> = {}): Check => ({
 });
 
 export const section = (checks: readonly Check[]): Section => ({
-  total: checks.reduce((sum, one) => sum + one.points, 0),
-  max: checks.reduce((sum, one) => sum + one.max, 0),
+  total: checks.reduce((sum, check) => sum + check.points, 0),
+  max: checks.reduce((sum, check) => sum + check.max, 0),
   checks,
 });
 

@@ -31,7 +31,7 @@ it("the ring follows the key that was used last, but neither a batch nor a key t
 });
 
 describe("the followed key", () => {
-  it("tells newest, stale and missing copies apart", () => {
+  it("distinguishes newest, stale and missing copies", () => {
     const keys = [key("a", { holders: [1], stale: [2], stale_values: ["u"] })];
     const followed = followKey("a", snapshot(9, { keys }), [])!;
     expect(states(followed)).toEqual(["1 newest v", "2 stale u", "3 missing null"]);
@@ -39,20 +39,20 @@ describe("the followed key", () => {
     expect(states(keyOfOperation(followed, done(2, "read", { replicas: [1, 2, 4] })))).toHaveLength(2);
   });
 
-  it("does not deny the copy of a crashed replica", () => {
+  it("shows the last known copy of a crashed replica", () => {
     const peers = [peer(1), peer(2, { state: "failed" }), peer(3, { state: "failed" })];
     const looks = [{}, { row: { title: "", cells: [{ column: "a", text: "u" }] } }, {}];
     const shown = snapshot(9, { peers, looks, keys: [key("a", { holders: [1] })] });
     expect(states(followKey("a", shown, [])!)).toEqual(["1 newest v", "2 gone u", "3 gone null"]);
   });
 
-  it("misses no copy that a log cannot show", () => {
+  it("reports no missing copies in the replay of a log", () => {
     const shown = snapshot(9, { keys: [key("a", { holders: [1] })], unknown: ["keys"] });
     expect(states(followKey("a", shown, [])!)).toEqual(["1 newest v"]);
   });
 
   it("is lost only if it was confirmed, its holders have crashed, and all keys are listed", () => {
-    const peers = [1, 2, 3].map((one) => peer(one, { state: "failed" }));
+    const peers = [1, 2, 3].map((id) => peer(id, { state: "failed" }));
     const empty = snapshot(30, { peers, keys: [], key_count: 0 });
     expect(states(followKey("a", empty, [CREATE])!)).toEqual(["1 gone v", "2 gone v", "3 gone v"]);
     expect(followKey("a", empty, [CREATE])!.fate).toBe("missing");
@@ -62,7 +62,7 @@ describe("the followed key", () => {
     expect(followKey("a", snapshot(30, { keys: [], key_count: 0 }), [CREATE])).toBeNull();
   });
 
-  it("says which peer a repair has put in place of which, until the next write", () => {
+  it("names the old and the new replica after a repair, until the next write", () => {
     const moved = { replicas: [1, 2, 4], answers: answers(1, 2, 4) };
     const shown = snapshot(30, { keys: [key("a", { holders: moved.replicas, replicas: moved.replicas })] });
     const details = (...operations: OperationView[]) => keyCaption(followKey("a", shown, operations)!).details;
@@ -79,10 +79,10 @@ describe("the followed key", () => {
 
 describe("the caption of an operation", () => {
   const followed = followKey("a", snapshot(9), []);
-  const caption = (one: OperationView, wrong: number[] = [], now = one.ended!) =>
-    operationCaption(one, { expected: new Set(), wrong: new Set(wrong) }, followed, now);
+  const caption = (op: OperationView, wrong: number[] = [], now = op.ended!) =>
+    operationCaption(op, { expected: new Set(), wrong: new Set(wrong) }, followed, now);
 
-  it("has an empty seat for each answer that the quorum lacks", () => {
+  it("has an empty slot for each answer that the quorum lacks", () => {
     const timedOut = caption(done(2, "read", { outcome: "timeout", answers: answers(3) }));
     expect([timedOut.seats, ...words(timedOut)]).toEqual([
       [3, null],
@@ -92,18 +92,18 @@ describe("the caption of an operation", () => {
     ]);
   });
 
-  it("has no seats for a write of which it is not known who replied", () => {
+  it("has no slots for a write whose replies are unknown", () => {
     expect(caption(done(2, "update", { outcome: "timeout", answers: [] })).seats).toEqual([]);
   });
 
-  it("seats all who have answered, and says when an operation of the past ended", () => {
+  it("has a slot for each peer that answered, and gives the end tick of a past operation", () => {
     const read = done(2, "read", { answers: answers(1, 2, 3), replicas: [1, 2, 3] });
     expect(caption(read).seats).toEqual([1, 2, 3]);
     expect(caption(read, [], read.ended! + 6).details).toEqual([`through peer ${read.coordinator}`]);
     expect(caption(read, [], read.ended! + 7).details).toEqual([`at tick ${read.ended}`]);
   });
 
-  it("sets a stale answer against the newest value", () => {
+  it("shows the newest value next to a stale answer", () => {
     const read = done(2, "read", { value: "u" });
     expect(words(caption(read, [2]))).toEqual(["wrong", "✕ u", "wrong answer", "the newest is v"]);
     expect(caption(read).tone).toBe("good");
@@ -114,7 +114,7 @@ describe("the caption of an operation", () => {
   });
 });
 
-describe("a split", () => {
+describe("a network partition", () => {
   const split = { fault: fault("cuts"), sides: [[1, 2], [3]] };
 
   it("gives each side the replicas that its own lists imply", () => {
@@ -128,7 +128,7 @@ describe("a split", () => {
     expect([right!.replicas, states(right!)]).toEqual([[3], ["3 missing null"]]);
   });
 
-  it("of peers without a ring puts a tear between the sides", () => {
+  it("of peers without a ring draws a gap between the sides", () => {
     const { peers, tears } = regroup(snapshot(9).peers, split);
     expect([peers.map(({ position }) => position), tears]).toEqual([
       [0.6, 0.8, 0.2],

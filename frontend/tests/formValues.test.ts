@@ -42,7 +42,7 @@ const DROP = fault("DROP", [
   until,
 ]);
 const context = { peers: [1, 2, 3, 4, 5, 6].map((n) => peer(n)), tick: 226, ticks: 700 };
-const errors = (one: FaultForm, values: Record<string, string>) => validateForm(one, values, context);
+const errors = (form: FaultForm, values: Record<string, string>) => validateForm(form, values, context);
 
 describe("the line of a fault", () => {
   it("has its keywords, then each field after its keyword", () => {
@@ -150,6 +150,6 @@ describe("the initial values of a form", () => {
 
 it("faults are found by all words of their texts", () => {
   const all = [CUT, fault("PAUSE", [], { title: "Pause a peer", paragraph: "A long garbage collection." })];
-  expect(filterFaults(all, "garbage pause").map((one) => one.words)).toEqual(["PAUSE"]);
+  expect(filterFaults(all, "garbage pause").map((found) => found.words)).toEqual(["PAUSE"]);
   expect(filterFaults(all, "")).toEqual(all);
 });

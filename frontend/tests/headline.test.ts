@@ -31,7 +31,7 @@ describe("the headline", () => {
     expect(texts({ properties: [] }), "a log has no properties").toEqual(["3 members, 1 key."]);
   });
 
-  it("puts a wrong answer before an older removal, which it tells in the past tense", () => {
+  it("puts a wrong answer before an older removal, which is in the past tense", () => {
     const removal = change("accuracy", { tick: 11, standing: "violated", kind: "removed-alive", peers: [1, 3] });
     const wrong = change("consistency", { tick: 21, standing: "violated", key: "a" });
     expect(texts({ properties: [...ALL_HOLD, removal, wrong] })).toEqual([
@@ -68,7 +68,7 @@ describe("the headline", () => {
     ]);
   });
 
-  it("is not red for a fault, which is injected on purpose, but for what it breaks", () => {
+  it("is red for a violated property, but not for an injected fault", () => {
     const shown = snapshot(51, {
       peers: [peer(1), peer(2), peer(3, { state: "failed", since: 48 })],
       faults: [fault("loses")],
@@ -104,7 +104,7 @@ describe("the headline", () => {
     expect(texts({ shown: snapshot(51, { ages: torn, peers }), properties })).toEqual(["There are 2 rings."]);
   });
 
-  it("reports no split by ages from before the members had joined", () => {
+  it("reports no split from heartbeat ages that predate the joins", () => {
     const alone = btoa("\x00\xff\xff\xff\x00\xff\xff\xff\x00");
     const properties = [...ALL_HOLD, change("agreement", { tick: 50, standing: "open", text: "There are 2 rings." })];
     const peers = [peer(1, { known_by: 2 }), peer(2, { known_by: 1 }), peer(3, { known_by: 1 })];
@@ -135,7 +135,7 @@ describe("the headline", () => {
     );
   });
 
-  it("adds to a timeout the value that it needs, if that is known", () => {
+  it("suggests a sufficient timeout value, if one is known", () => {
     const progress = change("progress", { tick: 47, needed_timeout: 12, advice: "Write OPERATION_TIMEOUT: 12." });
     const timedOut = operation(7, { started: 35, ended: 45, outcome: "timeout" });
     expect(texts({ operations: [timedOut], properties: [...ALL_HOLD, progress] })).toEqual([
@@ -143,7 +143,7 @@ describe("the headline", () => {
     ]);
   });
 
-  it("names first whom the store waits for, since that is why clients get no answer", () => {
+  it("names the peers that the store waits for before the resulting timeouts", () => {
     const cures = [{ title: "Restart peer 3", line: "RESTART 3 KEEP", risk: "", lines: ["RESTART 3 KEEP"] }];
     const wait = change("progress", {
       tick: 40,
@@ -183,9 +183,9 @@ describe("the colour and the order of headlines", () => {
     expect(first).toMatchObject({ tone: "plain", text: expect.stringContaining("The course's test expects that.") });
   });
 
-  it("a membership test leads with the crash, and its operations are a note", () => {
-    const peers = input.shown.peers.map((one) =>
-      one.peer === 2 ? { ...one, state: "failed" as const, known_by: 1 } : one,
+  it("a membership test shows the crash before the operations", () => {
+    const peers = input.shown.peers.map((view) =>
+      view.peer === 2 ? { ...view, state: "failed" as const, known_by: 1 } : view,
     );
     const crashed = { ...input, shown: { ...input.shown, peers } };
     const order = (isMembershipTest: boolean) =>

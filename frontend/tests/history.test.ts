@@ -102,7 +102,7 @@ describe("the bars of a history", () => {
     expect(rest.map(({ row }) => row)).toEqual([1, 2]); // later ones do not overlap it
   });
 
-  it("determine the values of a single copy, up to the contradiction", () => {
+  it("determine the values of a linearized register, up to the contradiction", () => {
     const held = copyValues(scene.order, at(5).to);
     expect(held.map(({ value }) => value)).toEqual(["a", "b", null]);
     expect(held.map(({ from }) => from)).toEqual([at(1).point, at(2).point, at(4).point]);

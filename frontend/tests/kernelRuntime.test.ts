@@ -1,9 +1,12 @@
 import { expect, test } from "vitest";
 import * as rt from "../src/site/kernelRuntime";
 
-const EDGES = [0, 1, 7, 2 ** 24, 2 ** 31, 2 ** 32 - 1, 3 * 2 ** 48 + 5, 2 ** 53 - 1].flatMap((one) => [one, -one]);
+const EDGES = [0, 1, 7, 2 ** 24, 2 ** 31, 2 ** 32 - 1, 3 * 2 ** 48 + 5, 2 ** 53 - 1].flatMap((value) => [
+  value,
+  -value,
+]);
 
-test("integers are exact, also in arrays", () => {
+test("the kernel runtime computes integers exactly, also in arrays", () => {
   const cell = rt.zeros(1, rt.int64);
   for (const a of EDGES) {
     cell.set(0, a);
@@ -17,13 +20,13 @@ test("integers are exact, also in arrays", () => {
         rt.shiftRight(rt.multiply(a, b), 32),
         rt.shiftLeft(a, 24),
       ];
-      expect(found.map((one) => BigInt(one as number))).toEqual([x, x & y, x | y, x ^ y, (x * y) >> 32n, x << 24n]);
+      expect(found.map((value) => BigInt(value as number))).toEqual([x, x & y, x | y, x ^ y, (x * y) >> 32n, x << 24n]);
     }
   }
   expect(rt.divmod(-7, 5)).toEqual([-2, 3]);
 });
 
-test("what would be wrong throws", () => {
+test("the kernel runtime throws on a bad index, an array used as a number, and an overflow", () => {
   const row = rt.zeros([2, 3], rt.int16).at(0) as rt.NdArray;
   expect(() => row.set(3, 1)).toThrow("out of bounds");
   expect(() => Number(row)).toThrow("whole arrays");

@@ -84,7 +84,7 @@ describe("watching a run", () => {
     vi.unstubAllGlobals();
   });
 
-  it("does not retry on a lost connection, but on the next one", async () => {
+  it("retries after reconnecting, not while the connection is lost", async () => {
     socket.connected = false;
     await answer(new Error("disconnected"));
     expect([socket.asked, updates]).toEqual([[], []]);
@@ -109,7 +109,7 @@ describe("watching a run", () => {
     expect(await acted).toEqual({ tick: 2 });
   });
 
-  it("reports a missing token in words for users", async () => {
+  it("reports a missing token in plain words", async () => {
     await answer(null, problem(401));
     expect(updates).toMatchObject([{ problem: { status: 401, detail: expect.stringContaining("none was entered") } }]);
   });

@@ -39,14 +39,14 @@ describe("the messages of a folder of C++", () => {
   const query = (filter: string | null, of: NodeInfo) =>
     queryOf(readFilter(filter, of), { first: 1, until: 2 }, 10, 9, 5);
 
-  it("are those of the store first, and gossip on request", () => {
+  it("are the store's messages by default, and gossip on request", () => {
     expect(query(null, store)).toContain("layer=store");
     expect(query("show:gossip_ACK", store)).toContain("layer=membership&kind=ACK");
     expect(roleNames(store).map(([, name]) => name)).toEqual(["READ", "membership"]);
     expect(roleOf("PING", store, true)).toBe("gossip");
   });
 
-  it("have a hue each without a store", () => {
+  it("each have their own colour if there is no store", () => {
     expect(query(null, detector)).not.toContain("layer");
     expect(["PING", "ACK"].map((kind) => roleOf(kind, detector, true))).toEqual(
       roleNames(detector).map(([role]) => role),
@@ -61,7 +61,7 @@ describe("the headline of a node", () => {
     return headlines({ shown, keys: [], operations: [], properties, marks: [], node, role: "role", ...over })[0]!;
   };
 
-  it("tells of leaders, else of roles", () => {
+  it("names the leaders, or else counts the roles", () => {
     expect(first(["follower", "leader", "follower"]).text).toBe("All well: 3 peers. Peer 2 is leader in term 2.");
     expect(first(["follower", "candidate", "follower"]).text).toBe("No peer is leader.");
     expect(first(["leader", "follower", "leader"]).text).toBe(
@@ -112,7 +112,7 @@ describe("attributes", () => {
   });
 });
 
-it("the messages of a node are its own, whatever their names", () => {
+it("a node's messages are not mistaken for built-in messages of the same name", () => {
   expect([roleOf("gossip", node), roleOf("all", node), roleOf("gossip", node, true)]).toEqual([
     "hue-0",
     "hue-1",
@@ -121,7 +121,7 @@ it("the messages of a node are its own, whatever their names", () => {
   expect(queryOf(readFilter("show:on_all", node), { first: 1, until: 9 }, 3, 9, 5)).toContain("layer=store&kind=all");
 });
 
-it("without a look, the table of cells has the list whose length changes", () => {
+it("by default, the table of cells shows the list whose length changes", () => {
   const list = (title: string, ...columns: number[]) => ({
     title,
     cells: columns.map((column) => ({ column, text: "" })),

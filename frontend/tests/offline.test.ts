@@ -54,8 +54,8 @@ describe("a saved run", () => {
 
   it("has a snapshot per tick, restored from the one before", () => {
     const [first, failed, empty, alone] = restoreSnapshots(saved.pictures);
-    expect(first!.peers.map((one) => one.state)).toEqual(["member", "member", "member"]);
-    expect(failed!.peers.map((one) => one.state)).toEqual(["member", "member", "failed"]);
+    expect(first!.peers.map((peer) => peer.state)).toEqual(["member", "member", "member"]);
+    expect(failed!.peers.map((peer) => peer.state)).toEqual(["member", "member", "failed"]);
     expect(failed!.keys).toEqual([key("a")]);
     expect([empty!.keys, empty!.ages, empty!.peers]).toEqual([[], null, failed!.peers]);
     expect(alone!.peers).toEqual([peer(1)]);

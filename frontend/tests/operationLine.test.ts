@@ -9,7 +9,7 @@ const workload = {
   choices: { write: [[], [], LEVELS], read: [[], LEVELS] },
 };
 
-test("the example of an operation makes a choice only if it has to", () => {
+test("the example of an operation includes a choice only if the choice is required", () => {
   expect(exampleOf(workload, "read")).toEqual(["read", "x"]);
   expect(exampleOf({ ...workload, forms: ["READ key ONE|QUORUM|ALL"] }, "read")).toEqual(["read", "x", "ONE"]);
 });
@@ -19,6 +19,6 @@ test.each([
   ["write tea green one via 3", "write tea green ALL via 3"],
   ['write "my tea" "via" VIA 3', 'write "my tea" "via" ALL VIA 3'],
   ["write tea", "write tea 1 ALL"],
-])("a choice gets its place in %s", (line, expected) => {
+])("a chosen word is put at its position in %s", (line, expected) => {
   expect(withWord(line, exampleOf(workload, "write", "x", true), 3, "ALL")).toBe(expected);
 });

@@ -14,6 +14,6 @@ test("messages of one tick share a number, and only a chain is called hops", () 
   expect([chain, fan].map(describePath)).toEqual(["2 hops", "3 messages"]);
 });
 
-test("a path that is cut short says so", () => {
+test("a truncated path is labelled with 'or more'", () => {
   expect(describePath(Array.from({ length: MAX_PATH }, (_, i) => hop(i, i, i + 1)))).toBe("200 hops or more");
 });

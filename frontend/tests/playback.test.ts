@@ -110,7 +110,7 @@ describe("the playback of a run", () => {
     ["the past", {}, true, true],
     ["replaying", {}, false, true],
     ["finished", {}, true, true],
-  ])("an action in %s with %j: time stops again %s, in a branch %s", (where, some, stops, inBranch) => {
+  ])("an action in %s with %j: pauses again %s, goes into a branch %s", (where, some, stops, inBranch) => {
     const [playback, situation] = [{ ...UNTOUCHED, ...some }, SITUATIONS[where]];
     expect([stopsAfterAction(playback, situation), actsInBranch(playback, situation)]).toEqual([stops, inBranch]);
   });

@@ -45,10 +45,10 @@ describe("properties at the cursor", () => {
   });
 });
 
-describe("a property that was not put to the test", () => {
+describe("a property that was not exercised", () => {
   const unchecked = (name: string): PropertyChange => ({ ...change(1, name, "open"), kind: "unchecked", checked: 0 });
 
-  it("has a word of its own", () => {
+  it("has the status 'not checked'", () => {
     const rows = propertiesAt([unchecked("durability"), change(1, "agreement", "open")], 5);
     expect(rows.map(statusOf)).toEqual(["not checked", "not yet decided"]);
   });

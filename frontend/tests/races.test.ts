@@ -107,7 +107,7 @@ describe("a run that has just ended", () => {
   });
 });
 
-it("still shows why a broken run cannot be played", async () => {
+it("a broken run still shows why it cannot be played", async () => {
   (await openPausedRun()).togglePlay();
   await answerSocket(conflict("broken-run"));
   expect(shownErrors()).toEqual(["broken-run"]);

@@ -26,7 +26,7 @@ describe("frames", () => {
     expect([healed.missed, healed.live?.tick]).toEqual([false, 5]);
   });
 
-  it("keep their state against facts that they have overtaken", () => {
+  it("keep their tick and state when outdated run info arrives late", () => {
     const late: ModelUpdate = { type: "info", info: info({ tick: 1, state: "running", speed: 80 }) };
     const model = fold({ type: "info", info: info() }, complete(1), partial(2, { state: "finished" }), late);
     expect(model.info).toMatchObject({ tick: 2, state: "finished", speed: 80 });

@@ -53,7 +53,7 @@ it("a failure is expected only where the rubric asks for it", () => {
 const ending = (outcome: string, grade = UNGRADED) =>
   ({ ...grade, verdict: { outcome, check: { title: "Build of mp2" } } }) as RunGrade;
 
-it("a verdict of violation can be asked why", () => {
+it("the verdict links to an explanation only if a property is violated", () => {
   const ask = (outcome: string, standing: string) =>
     verdictOf(ending(outcome), READS, { expected: new Set([3]), wrong: new Set() }, [row("consistency", standing)]).why;
   expect(ask("failed", "violated")).toEqual(whyViolated("consistency"));
@@ -79,7 +79,7 @@ it("the headline begins with the server's verdict, and gives its reason", () => 
   expect(verdict(ending("failed"), [], three)).toBe("bad: Failed: 3 guarantees were violated.");
 });
 
-it("a run that has passed has the tone of the worst that is known", () => {
+it("the tone of a passed run reflects its worst known problem", () => {
   expect(verdict(graded(true), [])).toBe("doubtful: Passed: 9 of 9 points, but 1 operation got no answer.");
   expect(verdict(graded(true), [3], [row("consistency", "violated")])).toBe(
     "bad: Passed: 9 of 9 points, but consistency was violated.",
@@ -89,24 +89,24 @@ it("a run that has passed has the tone of the worst that is known", () => {
   );
 });
 
-it("the replay of a log has only its points", () => {
+it("the verdict of a log replay shows only the points", () => {
   expect(verdict({ ...graded(true), verdict: null }, [3], [])).toBe("good: Passed: 9 of 9 points.");
   expect(verdict({ ...UNGRADED, verdict: null }, [3], [])).toBe("good: Finished.");
 });
 
-it("the server says whether too little was checked", () => {
+it("the verdict is undecided for unchecked properties only if the server reports so", () => {
   const rows = [row("agreement"), { ...row("consistency", "open"), isUntested: true }];
   expect(verdict(UNGRADED, [3], rows)).toBe("good: Passed: 1 guarantee held, 1 not checked.");
   const lacking = { ...ending("undecided"), lacking_evidence: ["consistency"] };
   expect(verdict(lacking, [3], rows)).toBe("doubtful: Undecided: consistency was not checked.");
 });
 
-it("an invariant that was never at stake fails nothing, but the headline names it", () => {
+it("an invariant that was never exercised does not fail the run, but the headline names it", () => {
   const rows = [row("code"), { ...row("invariant", "open"), isUntested: true, unchanged: ["Nobody lies."] }];
   expect(verdict(UNGRADED, [3], rows)).toBe("doubtful: Passed, but “Nobody lies” was never at stake.");
 });
 
-it("a test of the member lists is not spoilt by operations that went down with their peer", () => {
+it("operations lost with their coordinator do not affect the tone of a membership test", () => {
   const { mp1, mp2, ...rest } = graded(true);
   const judged = { expected: new Set<number>(), wrong: new Set<number>() };
   const toneOf = (grade: RunGrade, outcome: "lost" | "timeout") =>
@@ -119,7 +119,7 @@ it("a test of the member lists is not spoilt by operations that went down with t
   ]);
 });
 
-it("a grade that is not complete reads neither as passed nor as failed", () => {
+it("an incomplete grade is shown as neither passed nor failed", () => {
   expect([verdict(graded(null), [3]), verdict(null, [3])]).toEqual(
     Array(2).fill("plain: Finished. The grade is on its way."),
   );
@@ -153,7 +153,7 @@ it("a branch keeps the grade of a run only if it contains all of it", () => {
   expect(family.map((run) => continuedRun(run, family)?.id)).toEqual([undefined, "a", "a", undefined]);
 });
 
-it("a verdict names whose code it is about, if asked to", () => {
+it("the verdict can start with the name of the graded code", () => {
   const judged = { expected: new Set([3]), wrong: new Set<number>() };
   expect([true, false].map((passed) => verdictOf(graded(passed), READS, judged, [], "mp2/").text)).toEqual([
     "mp2/ passed: 9 of 9 points.",

@@ -310,7 +310,7 @@ describe("operations", () => {
     });
   });
 
-  it("are found again in their question", () => {
+  it("can be parsed back from their question", () => {
     expect([operationIn(whyOperation(12)), operationIn("message=1s0"), operationIn(null)]).toEqual([12, null, null]);
   });
 });
@@ -347,7 +347,7 @@ it("an explanation shows its messages even if the filter hides them", () => {
   ]);
 });
 
-it("the words of overlapping operations stand above and below their lane, and never on each other", () => {
+it("labels of overlapping operations are placed above and below their lane, and never overlap", () => {
   const labels = [...[0, 20, 40, 100].map((x) => ({ x, y: 50, width: 60 })), { x: 0, y: 90, width: 60 }];
   const places = (hasRoom: boolean) => placeBarLabels(labels, hasRoom).map(({ x, isBelow }) => [x, isBelow]);
   expect(places(true)).toEqual([[0, false], [20, true], [100, false], [0, false]]); // prettier-ignore

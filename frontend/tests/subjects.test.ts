@@ -14,7 +14,7 @@ it("an explanation opens at the last step of its deciding tick, and shows the en
   expect(decidingMoment({ ...explanation, tick: 150 }, OPERATIONS)).toEqual({ step: 1, tick: 152 });
 });
 
-it("a step shows its own operation, else the explained one while that is under way", () => {
-  const shown = (one: ExplanationStep) => subjectsOf(explanation, one, OPERATIONS, one.tick).operation?.transaction;
+it("a step shows its own operation, else the explained operation while it is running", () => {
+  const shown = (step: ExplanationStep) => subjectsOf(explanation, step, OPERATIONS, step.tick).operation?.transaction;
   expect([steps[1]!, steps[2]!, steps[4]!].map(shown)).toEqual([1, 2, undefined]);
 });

@@ -27,7 +27,7 @@ describe("operations at a tick", () => {
     expect(votes({ ...done, ended: done.answers[0]!.tick })).toEqual(["late", "waiting", "late"]);
   });
 
-  it("show no votes that would seem to deny a timeout", () => {
+  it("hide votes that would seem to contradict a timeout", () => {
     const timedOut = { ...done, outcome: "timeout" as const };
     expect(votesMislead(done)).toBe(false);
     expect(votesMislead(timedOut)).toBe(true);
@@ -36,7 +36,7 @@ describe("operations at a tick", () => {
     expect(votesMislead({ ...timedOut, kind: "update", answers: [] })).toBe(true);
   });
 
-  it("say why they had no success", () => {
+  it("say why they did not succeed", () => {
     const no = (peer: number) => ({ ...done.answers[0]!, peer, ok: false });
     const timedOut = { ...done, outcome: "timeout" as const };
     expect(failureReason({ ...timedOut, kind: "read", answers: [] })).toBe("none answered, 2 needed");

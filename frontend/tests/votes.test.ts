@@ -11,18 +11,18 @@ const write = (fields: Partial<OperationView>) =>
     ...{ started: 10, ended: 12, outcome: "success", ...fields },
   });
 
-it("a replica has answered if it has sent an answer, whatever it did with its copy", () => {
-  const one = write({ answers: [stored(1), stored(3)], replies: [reply(1), reply(2)] });
-  expect(votes(one)).toEqual(["yes", "replied", "waiting"]);
+it("a replica counts as having answered if it sent a reply, whether or not it stored the copy", () => {
+  const op = write({ answers: [stored(1), stored(3)], replies: [reply(1), reply(2)] });
+  expect(votes(op)).toEqual(["yes", "replied", "waiting"]);
 });
 
-it("an answer after the end is late, and is not shown before it is sent", () => {
-  const one = write({ answers: [stored(1, 15)], replies: [reply(1, 15)] });
-  expect([14, 16].map((tick) => votes(asOf(one, tick))[0])).toEqual(["waiting", "late"]);
-  expect(asOf(one, 14).outcome).toBe("success");
+it("an answer after the operation's end is late, and is not shown before it is sent", () => {
+  const op = write({ answers: [stored(1, 15)], replies: [reply(1, 15)] });
+  expect([14, 16].map((tick) => votes(asOf(op, tick))[0])).toEqual(["waiting", "late"]);
+  expect(asOf(op, 14).outcome).toBe("success");
 });
 
-it("an answer straight to the client counts in the tick of the end", () => {
+it("an answer sent directly to the client counts in the operation's last tick", () => {
   expect(votes(write({ answers: [stored(1, 12)], replies: [reply(1, 12, 0)] }))[0]).toBe("yes");
 });
 
