@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Page that compares runs: two rings or curves under one cursor, and the differences. */
+  /** The page that compares runs. It shows their rings or charts with a shared time cursor, and their differences. */
   import { lastTickOf } from "../routing/routes";
   import { onDestroy, onMount, untrack } from "svelte";
   import type { CompareRoute } from "../routing/routes";
@@ -30,7 +30,11 @@
   const { a, b } = pair;
 
   const comparison = $derived(pair.comparison);
-  /** Whether curves are shown; null: only if the settings differ, since the rings then differ from the start. */
+  /**
+   * The user's choice between charts (true) and rings (false), or null if there is none yet.
+   *
+   * By default, charts are shown if the settings differ, because the rings then differ from the start.
+   */
   let curves: boolean | null = $state(null);
   let attributes = $state(false);
   const drawn = $derived(!attributes && (curves ?? Boolean(comparison?.settings.some(({ name }) => name !== "TICKS"))));
@@ -197,7 +201,7 @@
       overflow-x: auto;
     }
   }
-  /* Landscape phone, or 200 % zoom: only the buttons are sticky. */
+  /* On a phone in landscape mode or at 200% zoom, only the timeline's buttons stay on screen. */
   @media (max-width: 760px) and (max-height: 32rem) {
     .bottom {
       bottom: -3.5rem;

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Curves of several runs, overlaid. */
+  /** Charts of the compared runs over time, such as messages per tick. Each chart has one curve per run. */
   import { runRoute } from "../routing/routes";
   import { link } from "../routing/router.svelte";
   import Chart from "../ui/Chart.svelte";

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** All differences between the runs: over all ticks, and at the cursor. */
+  /** Lists the differences between the compared runs, both for the whole run and at the tick of the cursor. */
   import { measureTitle } from "../run/measures";
   import { lastTickOf } from "../routing/routes";
   import Table, { type Column } from "../ui/Table.svelte";
@@ -12,7 +12,7 @@
 
   let { pair }: { pair: RunPair } = $props();
 
-  /** Maximum number of rows, and of names in a row. */
+  /** The maximum number of rows in a table, and of peers or keys named in one row. */
   const MAX_ROWS = 60;
   const MAX_NAMES = 12;
   const comparison = $derived(pair.comparison);
@@ -63,7 +63,7 @@
     value === null ? "–" : value.toLocaleString("en", { maximumFractionDigits: 1 });
   const OF_LISTS = ["suspected", "removed", "missed", "false_suspicions", "false_removals"];
   const hasLists = $derived(pair.runs.some(({ has }) => has.lists));
-  /** False suspicions are shown even if all are 0. */
+  /** The measures worth showing. Those that are 0 in every run are left out, except for false suspicions. */
   const measures = $derived(
     pair.measures.filter(
       ({ name, values }) =>

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** One of the two compared runs, with its ring. */
+  /** Shows the ring of one of the two compared runs, with a menu to choose another run for this side. */
   import { lastTickOf, runRoute } from "../routing/routes";
   import { link } from "../routing/router.svelte";
   import { collectMarksInSight } from "../ring/legend/inSight.svelte";
@@ -27,7 +27,7 @@
     differs: RingDifferences;
     /** Show the attributes of a node over time, instead of the ring. */
     attributes: boolean;
-    /** Runs that the user can choose here. */
+    /** The runs that the menu offers. */
     choices: readonly RunInfo[];
     onchoose: (id: string) => void;
   } = $props();

@@ -1,19 +1,20 @@
-/** Differences between two snapshots, as texts for two columns. */
+/** Finds the differences between two runs, and describes each with one text for run A and one for run B. */
 import { attributeAt } from "../run/attributes";
 import { ageOf, blockOf, stateLabel } from "../run/peers";
 import { plural } from "../run/phrasing";
 import { type Comparison, NOT_LISTED, type KeyView, type Mark, type PeerView, type Snapshot } from "../wire";
 
+/** The differences in one peer or key, named by `what`. `a[i]` and `b[i]` describe the same aspect in the two runs. */
 export interface SnapshotDifference<T> {
   readonly what: T;
   readonly a: readonly string[];
   readonly b: readonly string[];
 }
 
-/** Maximum number of peers that are listed; more are counted. */
+/** The maximum number of peers that a text names. For more peers, it gives only their number. */
 const MAX_LISTED = 6;
 
-/** Return the peers that differ in state, member list, suspicions, number of copies or attributes. */
+/** Return the peers whose state, speed, member list, suspicions, copy count or attributes differ in two snapshots. */
 export function peerDifferences(a: Snapshot, b: Snapshot): SnapshotDifference<number>[] {
   const found: SnapshotDifference<number>[] = [];
   const most = Math.max(a.peers.length, b.peers.length);
@@ -43,7 +44,8 @@ function stateDifferences(a: PeerView | undefined, b: PeerView | undefined): Tex
 }
 
 function attributeDifferences(a: Snapshot, b: Snapshot, peer: number): TextPair[] {
-  if (a.peers[peer - 1]?.state !== b.peers[peer - 1]?.state) return []; // a crashed peer lacks them all
+  // A crashed peer has no attributes, so all of them would be reported as different.
+  if (a.peers[peer - 1]?.state !== b.peers[peer - 1]?.state) return [];
   const text = (shown: Snapshot, name: string) => `${name} ${attributeAt(shown, peer, name) ?? "is not set"}`;
   return Object.keys({ ...a.attributes[peer - 1], ...b.attributes[peer - 1] })
     .map((name): TextPair => [text(a, name), text(b, name)])
@@ -55,7 +57,7 @@ const pace = ({ pace }: PeerView): string =>
 
 const copyCount = ({ copies }: PeerView): string => `stores ${plural(copies, "copy", "copies")}`;
 
-/** Return a function from a peer to the members it lists; null: not in the snapshot. */
+/** Return a function that gives a peer's member list, or null if the snapshot does not contain that list. */
 function memberLists(snapshot: Snapshot): (peer: number) => ReadonlySet<number> | null {
   if (snapshot.ages === null || blockOf(snapshot) > 1) return () => null;
   const numbers = snapshot.peers.map((peer) => peer.peer);
@@ -115,7 +117,7 @@ export interface SettingValues {
   readonly values: readonly string[];
 }
 
-/** Return the settings that differ between runs. `found`: comparisons of the first run with each other one. */
+/** Return the settings that differ between runs. `comparisons` compares the first run with each of the others. */
 export function settingsOf(found: readonly Comparison[]): SettingValues[] {
   const first = new Map(found.flatMap(({ settings }) => settings).map(({ name, a }) => [name, a]));
   return [...first].map(([name, a]) => ({
@@ -131,7 +133,7 @@ export interface DifferenceGroup<T> {
   readonly b: string;
 }
 
-/** Group peers or keys by difference, the largest group first. */
+/** Group the peers or keys that have the same difference. The largest group comes first. */
 export function groupDifferences<T>(differences: readonly SnapshotDifference<T>[]): DifferenceGroup<T>[] {
   const groups = new Map<string, { what: T[]; a: string; b: string }>();
   for (const { what, a, b } of differences)
@@ -151,14 +153,14 @@ export interface ExclusiveEvent {
   readonly text: string;
 }
 
-/** Return the events that only one run has, in order of time. */
+/** Merge the marks that only run A has with those that only run B has, sorted by tick and labelled with their run. */
 export const eventsOf = (a: readonly Mark[], b: readonly Mark[]): ExclusiveEvent[] =>
   [
     ...a.map(({ tick, text }) => ({ letter: "A" as const, tick, text })),
     ...b.map(({ tick, text }) => ({ letter: "B" as const, tick, text })),
   ].sort((one, other) => one.tick - other.tick);
 
-/** Return the marks that both runs have. */
+/** Return the marks that both runs have, given all `marks` of one run and the `exclusive` ones that only it has. */
 export function sharedMarks(marks: readonly Mark[], only: readonly Mark[]): Mark[] {
   const key = (mark: Mark) => `${mark.tick} ${mark.lane} ${mark.text}`;
   const own = new Set(only.map(key));

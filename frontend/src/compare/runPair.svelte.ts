@@ -1,4 +1,4 @@
-/** Two runs under one cursor, and the measures of further ones. */
+/** The state of the comparison page. */
 import { compareRuns, ApiError } from "../run/api";
 import type { CompareRoute } from "../routing/routes";
 import { openRun } from "../run/socketSource";
@@ -25,8 +25,10 @@ export interface MeasureValues {
   readonly values: readonly (number | null)[];
 }
 
+/** Return the label of the compared run at `index`: "A" for 0, "B" for 1, and so on. */
 export const letterOf = (at: number): string => String.fromCharCode(65 + at);
 
+/** Two runs that share one time cursor, and their differences. Any further runs are only charted and measured. */
 export class RunPair extends Cursor {
   readonly a: Run;
   readonly b: Run;
@@ -37,15 +39,15 @@ export class RunPair extends Cursor {
   measures: readonly MeasureValues[] = $state.raw([]);
   /** Settings that differ. */
   settings: readonly SettingValues[] = $state.raw([]);
-  /** Why the runs cannot be compared. */
+  /** The reason why the comparison failed, or null. */
   error: string | null = $state(null);
 
   readonly ready = $derived.by(() => this.runs.every((run) => run.shown !== null && run.info !== null));
   readonly end = $derived.by(() => Math.max(this.a.end, this.b.end));
   readonly ticks = $derived.by(() => Math.max(1, this.end, this.a.info?.ticks ?? 1, this.b.info?.ticks ?? 1));
-  /** One of the runs ends before the cursor. */
+  /** Whether `a` or `b` ends before the cursor. */
   readonly behind = $derived.by(() => Math.min(this.a.end, this.b.end) < this.cursor);
-  /** Differences at the cursor; while a snapshot is loading, those of the last one. */
+  /** The peers and keys that differ at the cursor. While a snapshot is loading, the previous result is kept. */
   readonly differences: PairDifferences = $derived.by(() => {
     const [a, b] = [this.a.shown, this.b.shown];
     if (this.behind) this.known = NO_DIFFERENCES;
@@ -69,7 +71,11 @@ export class RunPair extends Cursor {
     for (const run of this.runs) run.close();
   }
 
-  /** Load the comparison. `begin`: then move the cursor to the first difference. */
+  /**
+   * Fetch the comparison from the server. An API error is stored in `error`.
+   *
+   * @param moveCursor Whether to go to the first difference, or to the last compared tick if there is no difference.
+   */
   async compare(begin = false): Promise<void> {
     try {
       const [first, ...others] = this.runs.map((run) => run.model.run);
@@ -88,7 +94,7 @@ export class RunPair extends Cursor {
     }
   }
 
-  /** Show the cursor's snapshot in both runs, or their last one. */
+  /** Move both runs to the shared cursor. A run that ends earlier shows its last snapshot. */
   sync(): void {
     const at = this.cursor;
     for (const run of [this.a, this.b]) {
@@ -101,7 +107,7 @@ export class RunPair extends Cursor {
     this.cursor = Math.max(1, Math.min(this.end, Math.round(tick)));
   }
 
-  /** Ticks of the marks that only one run has. */
+  /** Return the ticks of the events that only one run has. The "previous" and "next" buttons jump to these. */
   protected ticksOf(): number[] {
     const { marks_a = [], marks_b = [] } = this.comparison ?? {};
     return [...marks_a, ...marks_b].map((mark) => mark.tick);

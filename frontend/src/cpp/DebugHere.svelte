@@ -1,5 +1,9 @@
 <script lang="ts">
-  /** A button that offers the command which stops a student's C++ in a debugger, at the moment that `options` name. */
+  /**
+   * A button that shows a shell command for debugging a student's C++ code.
+   *
+   * `options` are the command's options that select the moment at which the debugger stops.
+   */
   import { ApiError, prepareDebugger } from "../run/api";
   import type { Run } from "../run/run.svelte";
   import CopyField from "../ui/CopyField.svelte";
@@ -9,7 +13,7 @@
 
   let [command, problem] = $state(["", ""]);
 
-  // The run may have got further actions by the next click.
+  // Discard the command when the options change. It must be prepared again, since the run may have new actions.
   $effect(() => {
     void options;
     command = problem = "";

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Banners on what `make` and the course's script would make of a student's C++. */
+  /** Banners with the compiler's warnings about a student's C++, and errors that break `make` or the hand-in build. */
   import { readReview } from "../run/api";
   import { plural } from "../run/phrasing";
   import type { Run } from "../run/run.svelte";
@@ -12,7 +12,7 @@
   $effect(() => {
     readReview(run.id).then(
       (answer) => (remarks = answer),
-      () => (remarks = null), // the run's own banner tells of a server that does not answer
+      () => (remarks = null), // The page already has a banner for a server that does not respond.
     );
   });
 </script>

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The `memberList` and the hash table of a peer that runs C++, at the cursor. */
+  /** Shows the `memberList` and the hash table of a peer that runs C++, as they are at the time cursor. */
   import { onDestroy, untrack } from "svelte";
   import { readVariables } from "../run/api";
   import { LatestQuery } from "../run/latestQuery.svelte";
@@ -57,7 +57,7 @@
 </div>
 
 <style>
-  /* Ten members fit beside the ring. */
+  /* The small padding lets ten members fit next to the ring. */
   div :global(:is(th, td)) {
     padding: 0.0625rem 0.25rem;
   }

@@ -1,8 +1,8 @@
-/** What only a student's C++ on a server offers: its variables, a review, and a debugger. */
+/** Helpers for the tools that inspect a student's C++ code: the variables panel, compiler warnings and the debugger. */
 import type { Run } from "../run/run.svelte";
 
-/** A saved page can answer nothing new. */
+/** Whether the run has C++ code that can be inspected. This needs a server, so it is false on a saved HTML page. */
 export const canLookInto = (run: Run): boolean => run.node?.language === "C++" && run.canAnswer("why", "debug");
 
-/** Return the options of `ringscope debug` for a peer's turn. */
+/** Return the `ringscope debug` options that stop the debugger when `peer` takes its turn in `tick`. */
 export const atTurn = (tick: number, peer: number): string => `--tick ${tick} --peer ${peer}`;

@@ -17,7 +17,7 @@
 </script>
 
 <script lang="ts">
-  /** Text field of a draft. The code editor is loaded on first use. */
+  /** The text field for editing a scenario. CodeMirror is loaded on first use, with a plain text area as fallback. */
   import { onMount } from "svelte";
   import type { ConfProblem } from "../wire";
   import type { CodeEditor } from "./codeEditor";
@@ -33,10 +33,10 @@
   }: {
     draft: Draft;
     problems: readonly ConfProblem[];
-    /** Snapshot at the run's cursor; null: there is no run. */
+    /** The number of the snapshot at the run's time cursor, or null if the scenario has no run. */
     tick: number | null;
     label: string;
-    /** Shows a tick of the run. */
+    /** Called to move the run's time cursor to a tick. */
     seek: (tick: number) => void;
     autofocus?: boolean;
   } = $props();
@@ -45,6 +45,7 @@
   let editor = $state.raw<CodeEditor | null>(null);
   let failed = $state(false);
 
+  /** Move the caret to a line, counted from 1. Does nothing until the editor has loaded. */
   export const goTo = (line: number) => editor?.goTo(line);
 
   onMount(() => {
@@ -69,7 +70,7 @@
     if (autofocus) editor.focus();
   }
 
-  /** The added lines that the editor shows. */
+  /** The numbers of the lines that the editor currently highlights as added. */
   let shownLines: readonly number[] = [];
   $effect(() => {
     const { text, addedLines } = draft;

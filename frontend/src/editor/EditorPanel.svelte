@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Editor of a scenario, with its problems, and buttons to run, save and download it. */
+  /** A scenario editor with the list of errors in the text, and buttons to run, save and download the scenario. */
   import { MAX_LINK_LENGTH, encodeLink } from "../routing/shareLink";
   import { lastTickOf, formatUrl } from "../routing/routes";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
@@ -29,7 +29,7 @@
     draft: Draft;
     run?: Run | null;
     wide?: boolean;
-    /** Whether the edits outlast a reload. */
+    /** Whether the edits are saved in the browser, so that they survive a reload. */
     isKept?: boolean;
   } = $props();
   const id = $props.id();
@@ -51,10 +51,14 @@
   const tick = $derived(run?.cursor ?? null);
   const problems = $derived(checker.checkedText === draft.text ? (checker.result?.problems ?? []) : []);
 
-  /** Where the edited scenario diverges from the run; null: from the start. */
+  /** The first action that the edits change. Null if there is no run or no change, or if a setting was changed. */
   const divergence = $derived(run && findDivergence(draft.runText, draft.text));
 
-  /** Start the edited scenario: as a branch if it diverges later than the start. `to`: snapshot to pause at. */
+  /**
+   * Start the edited scenario. If only actions were changed, it starts as a branch of the current run.
+   *
+   * @param to The number of the snapshot at which the new run pauses. If omitted, the run keeps playing.
+   */
   function start(to?: number) {
     const upTo = to === undefined ? {} : { tick: to, paused: true };
     if (!run || !divergence) return scenarioLoader.text(draft.name, draft.text, upTo);
@@ -63,7 +67,7 @@
     return scenarioLoader.text(draft.name, draft.text, { tick: forked_at, ...branch, ...upTo }, run.onBranch);
   }
 
-  /** Open the form that saves the text, with a name that is not taken. */
+  /** Open the save form with an unused name filled in, or close the form if it is open. */
   async function openSaveForm() {
     if (saving) {
       saving = false;

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** A dropped scenario with mistakes, in the editor, which shows them all. */
+  /** Opens a dropped scenario file that has errors in an editor dialog, so that the user can correct them. */
   import { scenarioLoader } from "../run/scenarioLoader.svelte";
   import Modal from "../ui/Modal.svelte";
   import ToastList from "../ui/ToastList.svelte";
@@ -15,7 +15,7 @@
   {#key draft}
     <Modal title="Correct {faulty.file} to run it" width="64rem" tall onclose={() => (scenarioLoader.faulty = null)}>
       <EditorPanel {draft} wide isKept={false} />
-      <!-- The page's own are behind this dialog, invisible and inert. -->
+      <!-- The page's toasts and error box are hidden behind this modal dialog, so the dialog needs its own. -->
       <ToastList />
       <RejectedScenario />
     </Modal>

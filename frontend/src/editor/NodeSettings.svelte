@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The constants of a scenario's node as a form; a change writes its line into the draft. */
+  /** A form for the configurable constants of a scenario's node. Each change is written into the scenario's text. */
   import { withSetting } from "../run/confSettings";
   import type { NodeSetting } from "../wire";
   import type { Draft } from "./draft.svelte";
@@ -10,7 +10,11 @@
   const set = (constant: NodeSetting, typed: string) =>
     (draft.text = withSetting(draft.text, constant.name, typed.trim() || constant.default));
 
-  /** A wrong value has never become the constant's, so only this clears it when the text is mended or reverted. */
+  /**
+   * Reset the input to the constant's value, unless the user is typing in it.
+   *
+   * An invalid entry never changes that value, so Svelte would not clear the entry when the text is fixed or reverted.
+   */
   function renew(input: HTMLInputElement, { value }: NodeSetting) {
     if (input !== document.activeElement) input.value = value;
   }

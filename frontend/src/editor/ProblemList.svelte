@@ -1,5 +1,7 @@
 <script lang="ts">
-  /** Result of the parser: problems with their lines, or the size, run id and notes of the scenario. */
+  /**
+   * Lists the errors in a scenario with links to their lines. For a valid scenario, it shows a summary and any notes.
+   */
   import { noteSentence, plural } from "../run/phrasing";
   import type { Checker } from "./checker.svelte";
   import type { Draft } from "./draft.svelte";
@@ -47,7 +49,7 @@
     overflow: auto;
   }
   .old {
-    font-style: italic; /* paler text would lack contrast */
+    font-style: italic; /* An outdated result is in italics, because paler text would have too little contrast. */
   }
   .wrong {
     color: var(--failed);

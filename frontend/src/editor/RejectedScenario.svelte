@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The last scenario that the server rejected, with its message. */
+  /** An error box that shows why the server refused to start a scenario. */
   import { scenarioLoader } from "../run/scenarioLoader.svelte";
 
   const rejected = $derived(scenarioLoader.rejected);
@@ -12,7 +12,7 @@
 
   function closeOnEscape(event: KeyboardEvent) {
     if (!rejected || event.key !== "Escape") return;
-    event.preventDefault(); // other handlers of Escape ignore it
+    event.preventDefault(); // This makes the other Escape handlers ignore the key press.
     close();
   }
 </script>

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Editor of a scenario: beside its run, or in a large window. */
+  /** Shows the scenario editor next to its run, if there is one, and a button that opens it in a large dialog. */
   import type { Run } from "../run/run.svelte";
   import Modal from "../ui/Modal.svelte";
   import ToastList from "../ui/ToastList.svelte";
@@ -33,7 +33,7 @@
   {#if run}<p class="quiet small">The text is open in the large window.</p>{/if}
   <Modal {title} width="64rem" tall onclose={close}>
     <EditorPanel {draft} {run} wide />
-    <!-- The page's own are behind this dialog, invisible and inert. -->
+    <!-- The page's toasts and error box are hidden behind this modal dialog, so the dialog needs its own. -->
     <ToastList />
     <RejectedScenario />
   </Modal>

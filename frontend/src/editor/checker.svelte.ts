@@ -1,23 +1,25 @@
-/** Checks a text with the server's parser while the user edits it. Late answers are dropped. */
+/** Validates a scenario with the server's parser while the user types. */
 import { checkText, ApiError } from "../run/api";
 import type { CheckedConf, NodeSetting } from "../wire";
 
 /** Milliseconds without input before a text is checked. */
 const DEBOUNCE = 250;
 
+/** Holds the latest validation result for a scenario's text. Responses to outdated requests are ignored. */
 export class Checker {
-  /** The last answer, and its text. */
+  /** The latest result from the server. `checkedText` is the text that it belongs to. */
   result: CheckedConf | null = $state.raw(null);
   checkedText = $state("");
-  /** Those of the node in the last valid text, so that a wrong value does not take its field away. */
+  /** The node's constants from the last valid text, so that their form stays visible while the text has an error. */
   constants: readonly NodeSetting[] = $state.raw([]);
-  /** Why the check failed; empty: it did not. */
+  /** The error message if the request itself failed, or else an empty string. */
   failed = $state("");
   private timer: ReturnType<typeof setTimeout> | undefined;
   private requests = 0;
 
   constructor(private readonly ask: typeof checkText = checkText) {}
 
+  /** Schedule a check of `text` after a short delay. It replaces any check that is still pending. */
   check(name: string, text: string): void {
     clearTimeout(this.timer);
     const number = ++this.requests;

@@ -1,4 +1,4 @@
-/** CodeMirror with the `.conf` language. Loaded only when an editor opens. */
+/** The CodeMirror editor and its support for `.conf` files. This module is loaded only when an editor opens. */
 import type { ConfProblem, ConfWord } from "../wire";
 import { nextDueLine, tickOf } from "./confLines";
 import { type LineNote, setNotes } from "./lineNotes";
@@ -35,15 +35,16 @@ import { tags } from "@lezer/highlight";
 
 // --- the editor ---
 
-/** `changed`: after an edit by the user. */
 export interface EditorOptions {
+  /** Called with the new text after each edit by the user. Changes made by `CodeEditor.show` do not call it. */
   changed(text: string): void;
   readonly language: Extension;
 }
 
-/** `seek`: show a tick; `words`: for completion. */
 export interface EditorCallbacks {
+  /** Move the run's time cursor to a tick. */
   seek(tick: number): void;
+  /** Return the words to offer for completion. */
   words(): readonly ConfWord[];
 }
 
@@ -71,7 +72,7 @@ interface NextDue {
   readonly lines: DecorationSet;
 }
 
-/** Marks the next line that is due at the cursor. */
+/** Highlights the `AT` line that runs next, as seen from the run's time cursor. */
 const nextDue = StateField.define<NextDue>({
   create: () => ({ tick: null, lines: Decoration.none }),
   update(now, change) {
@@ -101,7 +102,7 @@ class TickMarker extends GutterMarker {
   }
 }
 
-/** A click beside an AT line, or Alt+Enter in it, shows its tick. */
+/** Return a gutter that marks `AT` lines. A click on a marker, or Alt+Enter in the line, goes to the line's tick. */
 function tickGutter(callbacks: EditorCallbacks): Extension {
   const tickAt = (view: EditorView, position: number) => tickOf(view.state.doc.lineAt(position).text);
   const go = (tick: number | null): boolean => {
@@ -121,7 +122,11 @@ function tickGutter(callbacks: EditorCallbacks): Extension {
   ];
 }
 
-/** Without Tab, which moves the focus as everywhere. */
+/**
+ * Return the editor extensions for `.conf` files: highlighting, completion, and links from lines to their ticks.
+ *
+ * Tab is not bound, so that it moves the focus as it does elsewhere on the page.
+ */
 export const confLanguage = (callbacks: EditorCallbacks): Extension => [
   tickGutter(callbacks),
   addedLines,
@@ -150,10 +155,17 @@ function extensions(options: EditorOptions, label: string): Extension[] {
   ];
 }
 
+/** A CodeMirror editor with the page's theme. The language is given in `EditorOptions`. */
 export class CodeEditor {
   private readonly view: EditorView;
 
-  /** Create an editor in `parent`. `kept`: earlier state to continue, ignored if its text is not `text`. */
+  /**
+   * Create an editor inside `parent`.
+   *
+   * @param savedState The state of an earlier editor, whose selection and undo history are restored. It is ignored if
+   * its text differs from `text`.
+   * @param label The editor's name for screen readers.
+   */
   constructor(
     parent: HTMLElement,
     savedState: EditorState | null,
@@ -179,7 +191,7 @@ export class CodeEditor {
     return this.view.state;
   }
 
-  /** Replace the text with a minimal change, and highlight `added` lines. */
+  /** Set the editor's text, replacing only the part that differs. `added` lists the line numbers to highlight. */
   show(text: string, added: readonly number[]): void {
     const changes = minimalChange(this.view.state.doc.toString(), text);
     this.view.dispatch({
@@ -190,11 +202,12 @@ export class CodeEditor {
     if (changes && added.length) this.reveal(added.at(-1)!);
   }
 
-  /** Mark the next line after snapshot `tick`; null: there is no run. */
+  /** Highlight the `AT` line that runs next after snapshot `tick`. Null removes the highlight. */
   showTick(tick: number | null): void {
     this.view.dispatch({ effects: setTick.of(tick) });
   }
 
+  /** Underline the line of each problem. A problem without a line number is shown on the first line. */
   showProblems(problems: readonly ConfProblem[]): void {
     const { doc } = this.view.state;
     const diagnostics = problems.map(({ line, message }) => {
@@ -204,12 +217,12 @@ export class CodeEditor {
     this.view.dispatch(setDiagnostics(this.view.state, diagnostics));
   }
 
-  /** Show notes beside the lines, if its language has `lineNotes`. */
+  /** Show notes at the ends of lines. This has an effect only if the editor has the `lineNotes` extension. */
   showNotes(notes: readonly LineNote[]): void {
     this.view.dispatch({ effects: setNotes.of(notes) });
   }
 
-  /** Move the caret to a line. */
+  /** Move the caret to the start of a line, counted from 1, and focus the editor. */
   goTo(line: number): void {
     const { from } = this.view.state.doc.line(Math.min(line, this.view.state.doc.lines));
     this.view.dispatch({ selection: { anchor: from }, scrollIntoView: true });
@@ -243,7 +256,7 @@ function minimalChange(before: string, after: string): { from: number; to: numbe
 
 // --- completion of settings, verbs and keywords ---
 
-/** Return the kind of word expected after `before`; null: none to complete. */
+/** Return the kind of word to complete, given the line's text `before` the caret, or null if none applies. */
 export function wordKindAt(before: string): ConfWord["kind"] | null {
   if (/(^|\s)#/.test(before)) return null;
   if (/^\s*AT\s+\d+\s+\S*$/i.test(before)) return "verb";
@@ -252,7 +265,7 @@ export function wordKindAt(before: string): ConfWord["kind"] | null {
   return /(^|\s)[A-Z_]*$/i.test(before) ? "key" : null;
 }
 
-/** Return a completion source for the server's words. */
+/** Return a CodeMirror completion source that offers those `words` that are valid at the caret. */
 const completeFrom =
   (words: () => readonly ConfWord[]) =>
   (context: CompletionContext): CompletionResult | null => {
@@ -277,10 +290,10 @@ const optionOf = ({ word, kind, example, meaning }: ConfWord): Completion => ({
   apply: kind === "key" ? `${word}: ` : `${word} `,
 });
 
-// --- highlighting: a tokenizer only; the server has the parser ---
+// --- syntax highlighting (only a tokenizer, because the server does the parsing) ---
 
 interface TokenizerState {
-  /** Position in the text: in settings, or in a timeline line after its AT, its tick, its verb. */
+  /** What comes next: `NAME: value` settings ("pairs"), or the tick, verb or other words of an `AT` line. */
   at: "pairs" | "tick" | "verb" | "words";
 }
 
@@ -313,6 +326,7 @@ function timelineToken(stream: StringStream, state: TokenizerState): string | nu
   return KEYWORDS.test(word) ? "operatorKeyword" : "string";
 }
 
+/** The tokenizer for the syntax highlighting of `.conf` files. */
 export const conf: StreamParser<TokenizerState> = {
   name: "conf",
   startState: () => ({ at: "pairs" }),

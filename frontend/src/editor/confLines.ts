@@ -1,12 +1,12 @@
-/** Lines of a `.conf`: their ticks, and differences between two texts. */
+/** Line-based helpers for `.conf` texts. They read the ticks of `AT` lines, and compare two versions of a text. */
 
-/** Return the tick of an `AT` line; null for other lines. */
+/** Return the tick of an `AT` line, or null for any other line. */
 export function tickOf(line: string): number | null {
   const found = /^\s*AT\s+(\d{1,9})(?=\s|$)/i.exec(line);
   return found ? Number(found[1]) : null;
 }
 
-/** Return the number (from 1) of the next line due at snapshot `tick` or later; null if there is none. */
+/** Return the number (from 1) of the `AT` line with the earliest tick at or after `tick`, or null if there is none. */
 export function nextDueLine(text: string, tick: number): number | null {
   let next: number | null = null;
   let soonest = Infinity;
@@ -17,15 +17,17 @@ export function nextDueLine(text: string, tick: number): number | null {
   return next;
 }
 
-/** `added`: numbers (from 1) of new lines; `removed`: number of removed lines. */
 export interface LineDifference {
+  /** The numbers (from 1) of the added lines in the new text. */
   readonly added: readonly number[];
+  /** How many lines were removed. */
   readonly removed: number;
 }
 
-/** Limit of lines before × lines after; beyond it, all lines of a changed part count as changed. */
+/** The limit on old lines × new lines for an exact diff. Above it, the whole range that differs counts as changed. */
 const MAX_COMPARISONS = 2_000_000;
 
+/** Compare two texts line by line. A modified line counts as both removed and added. */
 export function diffLines(before: string, after: string): LineDifference {
   const [a, b] = [before.split("\n"), after.split("\n")];
   let start = 0;
@@ -38,7 +40,7 @@ export function diffLines(before: string, after: string): LineDifference {
   return { added, removed: old.length - common.size };
 }
 
-/** Return the indices in `now` of a longest common subsequence with `old`. */
+/** Return the indexes in `newLines` of a longest common subsequence of the two lists. */
 function commonLines(old: readonly string[], now: readonly string[]): Set<number> {
   const width = now.length + 1;
   const longest = new Uint32Array((old.length + 1) * width);
@@ -59,19 +61,23 @@ function commonLines(old: readonly string[], now: readonly string[]): Set<number
   return common;
 }
 
-/** Return the number of changed lines; a replaced line counts once. */
+/** Return the number of added or of removed lines, whichever is larger, so that a modified line counts once. */
 export function changedLineCount(before: string, after: string): number {
   const { added, removed } = diffLines(before, after);
   return Math.max(added.length, removed);
 }
 
-/** The first tick at which two scenarios differ, and the action that does. */
+/** The first tick at which two scenarios differ. `what` names the action, such as "FAIL 3" or "without FAIL 3". */
 export interface Divergence {
   readonly tick: number;
   readonly what: string;
 }
 
-/** Return where the scenario `after` diverges from `before`; null if they are equal or differ from the start. */
+/**
+ * Return the earliest action that was added to or removed from a scenario. Comment lines and empty lines are ignored.
+ *
+ * Returns null if nothing changed, or if a setting changed, in which case the runs differ from the start.
+ */
 export function findDivergence(before: string, after: string): Divergence | null {
   const [fewer, more] = [changedActions(after, before), changedActions(before, after)];
   if ([...fewer, ...more].some((line) => tickOf(line) === null)) return null;
@@ -82,7 +88,7 @@ export function findDivergence(before: string, after: string): Divergence | null
   return divergences.sort((a, b) => a.tick - b.tick)[0] ?? null;
 }
 
-/** Return the new lines of `after`, without comments and empty lines. */
+/** Return the lines that were added in `after`, except for comments and empty lines. */
 function changedActions(before: string, after: string): string[] {
   const lines = after.split("\n");
   return diffLines(before, after)

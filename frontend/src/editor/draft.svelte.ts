@@ -1,10 +1,16 @@
-/** The edited text of a scenario. Without edits it follows the text of its run. */
+/** Keeps the user's edits of scenarios, in memory and in the browser's storage. */
 import type { RunInfo } from "../wire";
 import { diffLines, changedLineCount } from "./confLines";
 import type { EditorState } from "@codemirror/state";
 
+/**
+ * The text of a scenario in the editor.
+ *
+ * A run's text grows when actions are injected. The draft takes over those changes as long as the user has not edited
+ * it.
+ */
 export class Draft {
-  /** Name of the run and of the file. */
+  /** The name for a new run or a downloaded file, without `.conf`. */
   name = $state("");
   text = $state("");
   /** Current text of the run. */
@@ -13,19 +19,19 @@ export class Draft {
   private base = $state("");
   /** Numbers (from 1) of the lines that the last injected action added. */
   addedLines: readonly number[] = $state.raw([]);
-  /** State of the closed editor, with its undo history. */
+  /** The editor's state when it was last closed, so that reopening it keeps the undo history. */
   editorState: EditorState | null = null;
 
   readonly isEdited = $derived(this.text !== this.base);
   readonly changedLines = $derived(this.isEdited ? changedLineCount(this.runText, this.text) : 0);
-  /** Lines that the run has gained since the edits began. */
+  /** The lines that were added to the run's text after the user began editing. */
   readonly newLines: readonly string[] = $derived.by(() => {
     if (!this.isEdited) return [];
     const lines = this.runText.split("\n");
     return diffLines(this.base, this.runText).added.flatMap((line) => lines[line - 1] || []);
   });
 
-  /** `edits`: saved edits of this text or an earlier one. */
+  /** Create a draft of `text`. Any saved `edits` are restored, even if they are based on an older text. */
   constructor(name: string, text: string, edits: Edits | null = null) {
     this.name = edits?.name ?? name;
     this.text = edits?.text ?? text;
@@ -33,12 +39,12 @@ export class Draft {
     this.follow(text);
   }
 
-  /** The edits to save; null: none. */
+  /** The user's edits in the form in which they are stored, or null if the draft is not edited. */
   get edits(): Edits | null {
     return this.isEdited ? { name: this.name, base: this.base, text: this.text } : null;
   }
 
-  /** Update the run's text, and the draft with it unless it is edited. */
+  /** Record the run's new text. The draft's text changes too, unless the user has edited it. */
   follow(runText: string): void {
     if (runText === this.runText) return;
     this.runText = runText;
@@ -55,6 +61,7 @@ export class Draft {
     this.base = this.runText;
   }
 
+  /** Discard the edits, and go back to the run's current text. */
   revert(): void {
     this.text = this.base = this.runText;
     this.addedLines = [];
@@ -74,17 +81,17 @@ AT 250 READ coffee VIA 9
 `;
 let newScenario: Draft | null = null;
 
-/** Return the template of a new scenario, whose peers run `node`, or else the built-in store. */
+/** Return the starting text for a new scenario. Its peers run `node`, or the built-in store if `node` is omitted. */
 export const newScenarioText = (node?: string): string => (node ? `${TEMPLATE}\nNODE: ${node}\n` : TEMPLATE);
 
-/** Return the draft of the new scenario: a template, or its saved edits. */
+/** Return the one draft for a new scenario. It starts with the user's saved edits, or else with the template. */
 export const newDraft = (): Draft => (newScenario ??= new Draft("my-scenario", TEMPLATE, loadEdits("new")));
 
 const drafts = new Map<string, Draft>();
 /** Maximum number of drafts in memory. */
 const MAX_DRAFTS = 20;
 
-/** Return the draft of a run. A branch starts with the edits of its parent. */
+/** Return the draft of a run's scenario, creating it on first use. A new branch inherits the edits of its parent. */
 export function draftOf(info: RunInfo): Draft {
   let draft = drafts.get(info.id);
   if (!draft) {
@@ -110,11 +117,12 @@ const MAX_SAVED = 20;
 const LIST = "drafts";
 const storageKey = (id: string) => `draft.${id}`;
 
+/** Return the edits saved in the browser for a run's id (or "new", for a new scenario), or null if there are none. */
 export function loadEdits(id: string): Edits | null {
   return JSON.parse(localStorage.getItem(storageKey(id)) ?? "null") as Edits | null;
 }
 
-/** Return edits with the rules of the run's text `conf`: release 0.6.0 saved them without. */
+/** Add the `RULES` line of the run's text `conf` to saved edits that lack it. Release 0.6.0 did not save that line. */
 function withRulesOf(conf: string, edits: Edits | null): Edits | null {
   const rules = /^RULES: \d+\n/m.exec(conf)?.[0];
   if (!edits || !rules || /^\s*RULES\s*:/m.test(edits.base)) return edits;
@@ -126,6 +134,7 @@ function withRulesOf(conf: string, edits: Edits | null): Edits | null {
   return { ...edits, base: add(edits.base), text: add(edits.text) };
 }
 
+/** Save edits in the browser under `id`, or delete them if `edits` is null. Only the most recent edits are kept. */
 export function saveEdits(id: string, edits: Edits | null): void {
   const others = (JSON.parse(localStorage.getItem(LIST) ?? "[]") as string[]).filter((other) => other !== id);
   const ids = edits ? [id, ...others] : others;
@@ -135,6 +144,6 @@ export function saveEdits(id: string, edits: Edits | null): void {
     else localStorage.removeItem(storageKey(id));
     localStorage.setItem(LIST, JSON.stringify(ids));
   } catch {
-    // The storage is full; the draft stays in memory.
+    // The storage is full. The draft is still kept in memory.
   }
 }

@@ -1,8 +1,8 @@
-/** Notes at the ends of an editor's lines. An edit removes them, since they were about the old text. */
+/** A CodeMirror extension that shows notes at the ends of lines. Any edit removes them, since they may be outdated. */
 import { type Range, StateEffect, StateField } from "@codemirror/state";
 import { Decoration, type DecorationSet, EditorView } from "@codemirror/view";
 
-/** `text` stands at the end of `line`; the lines from there to `shadedTo` are shaded, if it is not null. */
+/** A note that is shown at the end of `line`. Unless `shadedTo` is null, lines `line` to `shadedTo` are shaded. */
 export interface LineNote {
   readonly line: number;
   readonly text: string;

@@ -1,4 +1,4 @@
-/** CodeMirror with Python. Loaded only when an editor opens. */
+/** The CodeMirror editor for Python. This module is loaded only when an editor opens. */
 import { indentWithTab } from "@codemirror/commands";
 import { python } from "@codemirror/lang-python";
 import { indentOnInput, indentUnit } from "@codemirror/language";
@@ -6,10 +6,10 @@ import { Decoration, EditorView, keymap } from "@codemirror/view";
 import { CodeEditor } from "./codeEditor";
 import { lineNotes } from "./lineNotes";
 
-/** Characters; a narrow editor needs the rest of its width. */
+/** Indentation beyond this many characters is ignored for wrapped lines, so that a narrow editor has space for text. */
 const MAX_HANG = 20;
 
-/** A wrapped line goes on further right than it began, so that the blocks stay visible. */
+/** Indents the continuation of a wrapped line further than its start, so that the block structure stays visible. */
 const hangingIndent = EditorView.decorations.compute(["doc"], ({ doc }) => {
   const lines = Array.from({ length: doc.lines }, (_, i) => doc.line(i + 1));
   return Decoration.set(
@@ -22,7 +22,13 @@ const hangingIndent = EditorView.decorations.compute(["doc"], ({ doc }) => {
   );
 });
 
-/** `save`: called by Ctrl+S and Ctrl+Enter. */
+/**
+ * Create a Python editor inside `parent`.
+ *
+ * @param label The editor's name for screen readers.
+ * @param changed Called with the new text after each edit by the user.
+ * @param save Called when the user presses Ctrl+S or Ctrl+Enter (Cmd on macOS).
+ */
 export function pythonEditor(
   parent: HTMLElement,
   text: string,

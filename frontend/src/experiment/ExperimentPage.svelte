@@ -1,5 +1,9 @@
 <script lang="ts">
-  /** Page of an experiment: its form and its results. An address with a number of seeds runs it. */
+  /**
+   * The experiment page, which runs a scenario with several values of a setting and many seeds.
+   *
+   * If the URL includes the number of seeds, the experiment starts as soon as the page opens.
+   */
   import { onMount, untrack } from "svelte";
   import { router } from "../routing/router.svelte";
   import type { ExperimentRoute } from "../routing/routes";
@@ -17,7 +21,7 @@
   let { route }: { route: ExperimentRoute } = $props();
 
   const given = untrack(() => route);
-  /** Empty: that of the run. */
+  /** The name of the chosen scenario. An empty string stands for the scenario of the run given in the URL. */
   let scenario = $state(given.scenario || (given.run ? "" : "msgdropsinglefailure"));
   const fields = $state([
     { setting: given.x || "T_FAIL", text: given.xValues || suggestedValues(given.x || "T_FAIL") },
@@ -27,7 +31,7 @@
 
   let scenarios: readonly ScenarioInfo[] = $state.raw([]);
   let words: readonly ConfWord[] = $state.raw([]);
-  /** Those of the chosen scenario's node. */
+  /** The configurable constants of the chosen scenario's node. */
   let constants: readonly NodeSetting[] = $state.raw([]);
   let run = $state.raw<RunInfo | null>(null);
   let problem: Problem | null = $state.raw(null);
@@ -75,7 +79,7 @@
     if (asked === base) constants = found;
   }
 
-  /** A field must not keep a constant of the scenario before, which its list no longer offers. */
+  /** Load the constants of the newly chosen scenario, and reset each field whose setting is no longer offered. */
   async function changeScenario() {
     await readConstants().catch((error: unknown) => {
       if (!(error instanceof ApiError)) throw error;
@@ -90,7 +94,7 @@
     [field.setting, field.text] = [setting, suggestedValues(setting, constantOf(setting))];
   }
 
-  /** Return what the form describes, or show its mistake. */
+  /** Return the experiment that the form describes. If the form is invalid, show the error and return null. */
   function readForm(): Design | null {
     try {
       if (!base) throw new RangeError(`There is no scenario ${scenario}; choose another.`);
@@ -252,7 +256,7 @@
     color: var(--accent);
     font-size: 1rem;
   }
-  /* In one column the answer follows the questions. */
+  /* In a single column, the results come directly after the predefined questions, and the form comes last. */
   @media (max-width: 799px) {
     .page {
       grid-template-columns: minmax(0, 1fr);

@@ -1,5 +1,7 @@
 <script lang="ts">
-  /** Progress of an experiment, a chart for each measure that varies, and all runs as dots. */
+  /**
+   * Shows an experiment's progress and conclusions, a chart for each measure that varies, and a scatter plot of runs.
+   */
   import { measureTitle } from "../run/measures";
   import Chart from "../ui/Chart.svelte";
   import Table, { type Column } from "../ui/Table.svelte";
@@ -15,7 +17,7 @@
     question,
   }: {
     experiment: Experiment;
-    /** The ready question that it answers, if any. */
+    /** The predefined question that the experiment answers, if any. */
     question: ReadyQuestion | undefined;
   } = $props();
 
@@ -23,7 +25,7 @@
   const { runs, design, isRunning, error, axes } = $derived(experiment);
   const measures = $derived(runs.length ? [...new Set([...(question?.measures ?? []), ...experiment.measures])] : []);
   const first = $derived(design.factors[0]!);
-  /** The setting by which the dots of *Every run* are coloured. */
+  /** The setting that decides the colours in the scatter plot. It is the last one that has few enough values. */
   const colors = $derived(design.factors.findLast(({ values }) => values.length <= MAX_VALUES[1]));
   const total = $derived(runCount(design));
   const varying = $derived(

@@ -1,21 +1,27 @@
-/** What the runs of an experiment show, in words, and no more than their confidence intervals support. */
+/** Summarises an experiment's results in sentences. It reports only changes that the confidence intervals support. */
 import { measureTitle } from "../run/measures";
 import { joinWords } from "../run/phrasing";
 import type { MeasuredRun } from "../wire";
 import { estimate, type Factor, split } from "./curves";
 import { settingTitle } from "./settingNames";
 
-/** Fewer runs agree by chance too often, and then their interval has no width. */
+/**
+ * The minimum number of seeds for a conclusion. Fewer runs too often agree by chance, giving an interval of width 0.
+ */
 export const MIN_SEEDS = 5;
-/** More changes do not fit in a sentence. */
+/** The maximum number of changes that one sentence names. */
 const MAX_NAMED = 3;
-/** Runs without chance have no interval, so a change also has to reach this share of the larger mean. */
+/**
+ * The smallest change that is reported, as a fraction of the larger mean.
+ *
+ * If the seed has no effect, the intervals have width 0, and any tiny change would otherwise count.
+ */
 const MIN_CHANGE = 0.005;
 
-/** A name in capitals stays as it is. */
+/** Put a title's first letter in lower case, unless it starts a name in capitals such as `T_FAIL`. */
 const lower = (title: string) => title.replace(/^[A-Z](?=[a-z])/, (first) => first.toLowerCase());
 
-/** Return two different means, with as many digits as it takes to tell them apart. */
+/** Format two different means with enough decimal places to tell them apart. */
 function figures(...means: [number, number]): string[] {
   for (let digits = 1; ; digits++) {
     const texts = means.map((mean) =>
@@ -25,7 +31,11 @@ function figures(...means: [number, number]): string[] {
   }
 }
 
-/** Say how a measure differs between two groups of runs; nothing if they hardly do, or a run lacks it. */
+/**
+ * Describe how a measure changes from the first group of runs to the second.
+ *
+ * Returns a list with one phrase. The list is empty if the change is not significant, or if any run lacks the measure.
+ */
 function change(measure: string, ...groups: (readonly MeasuredRun[])[]): string[] {
   if (groups.flat().some(({ numbers }) => numbers[measure] == null)) return [];
   const [before, after] = groups.map((runs) => estimate(runs.map(({ numbers }) => numbers[measure]!)));
@@ -36,7 +46,14 @@ function change(measure: string, ...groups: (readonly MeasuredRun[])[]): string[
   return [`${lower(measureTitle(measure))} ${way} from ${from} to ${to}`];
 }
 
-/** Compare the first and the last value of the first setting: a sentence for each curve. `measures`: the most important first. */
+/**
+ * Return sentences that compare the runs at the first and the last value of the first varied setting.
+ *
+ * There is one sentence for each value of the second setting, or just one if there is no second setting. With too few
+ * seeds, a single sentence says so. If the first setting has only one value, the result is empty.
+ *
+ * @param measures The names of the measures to compare, the most important first.
+ */
 export function conclusions(
   all: readonly MeasuredRun[],
   [first, second]: readonly Factor[],

@@ -1,4 +1,4 @@
-/** An experiment and its runs so far. */
+/** Runs an experiment on the server, and collects the results as they arrive. */
 import { ApiError, runExperiment } from "../run/api";
 import { withSetting } from "../run/confSettings";
 import { scenarioLoader } from "../run/scenarioLoader.svelte";
@@ -6,7 +6,7 @@ import { csvFile, download } from "../ui/download";
 import type { MeasuredRun } from "../wire";
 import { type Factor, runLabel } from "./curves";
 
-/** `name` and `text`: of the scenario. */
+/** The inputs of an experiment: a scenario's `name` and `text`, the settings to vary, and the number of seeds. */
 export interface Design {
   readonly name: string;
   readonly text: string;
@@ -14,20 +14,22 @@ export interface Design {
   readonly seeds: number;
 }
 
+/** Return the total number of runs in an experiment: one for each seed and each combination of values. */
 export const runCount = ({ factors, seeds }: Pick<Design, "factors" | "seeds">): number =>
   factors.reduce((count, { values }) => count * values.length, seeds);
 
+/** An experiment and its results so far. Creating an instance starts it, and stops the previous experiment. */
 export class Experiment {
-  /** It goes on while the user watches one of its runs. */
+  /** The most recent experiment. It is kept here so that it continues while the user opens one of its runs. */
   static latest: Experiment | null = null;
 
   runs: readonly MeasuredRun[] = $state.raw([]);
   isRunning = $state(true);
-  /** Why it was refused, or ended early. */
+  /** The reason why the experiment was rejected or ended early, or else an empty string. */
   error = $state("");
-  /** Sentences on words and varied settings that have no effect. */
+  /** The server's warnings about scenario lines and varied settings that have no effect. */
   notes: readonly string[] = $state.raw([]);
-  /** The measures that *Every run* draws; empty: not chosen yet. */
+  /** The measures on the axes of the scatter plot. An empty string means that the user has not chosen one yet. */
   readonly axes = $state({ x: "", y: "" });
   readonly measures = $derived(Object.keys(this.runs[0]?.numbers ?? {}));
   private readonly abort = new AbortController();
@@ -42,7 +44,7 @@ export class Experiment {
     this.abort.abort();
   }
 
-  /** Play one of its runs in the workbench. */
+  /** Start one of the experiment's runs again with the same settings and seed, and open its page. */
   open(run: MeasuredRun): void {
     const text = Object.entries(run.values).reduce(
       (text, [setting, value]) => withSetting(text, setting, value),
@@ -51,6 +53,7 @@ export class Experiment {
     void scenarioLoader.text(this.design.name, text, { seed: run.seed, label: runLabel(run) });
   }
 
+  /** Download the results so far as a CSV file with one row per run. */
   download(): void {
     const settings = this.design.factors.map(({ setting }) => setting);
     const rows = this.runs.map(({ values, seed, numbers }) => [

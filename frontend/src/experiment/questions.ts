@@ -1,13 +1,14 @@
-/** Experiments that are ready to run. They state the question; the answer comes from the runs. */
+/** Predefined experiments. Each states only a question, and the answer is computed from its runs. */
 
 export interface ReadyQuestion {
+  /** The question, as shown on its button. */
   readonly ask: string;
-  /** What is done, in a sentence. */
+  /** A short description of the experiment. */
   readonly how: string;
   readonly scenario: string;
   readonly setting: string;
   readonly values: string;
-  /** Those that answer it; they come first. */
+  /** The measures that answer the question. They are shown before the others. */
   readonly measures: readonly string[];
 }
 

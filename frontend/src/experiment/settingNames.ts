@@ -1,4 +1,4 @@
-/** The settings of a scenario in plain words. */
+/** Readable titles for the settings of a scenario. */
 
 const WORDS: Readonly<Record<string, string>> = {
   MAX_NNB: "Peers",
@@ -23,5 +23,5 @@ const WORDS: Readonly<Record<string, string>> = {
   STORE: "Sound or buggy store",
 };
 
-/** Return a name such as `Peers (MAX_NNB)`. */
+/** Return a setting's title, such as "Peers (MAX_NNB)" for `MAX_NNB`. A key without a title is returned unchanged. */
 export const settingTitle = (key: string): string => (key in WORDS ? `${WORDS[key]} (${key})` : key);

@@ -1,15 +1,19 @@
-/** The values of a setting, as people type them. */
+/** Parses and suggests the lists of values in the experiment form. */
 import type { NodeSetting } from "../wire";
 
-/** Of the first and the second setting: more points or curves cannot be told apart. */
+/** The maximum number of values of the first and of the second setting. More would make the charts unreadable. */
 export const MAX_VALUES = [30, 6] as const;
 
 const NUMBER = String.raw`(\d*\.?\d+)`;
 const RANGE = new RegExp(String.raw`${NUMBER}\s*(?:to|\.{2,3}|[-–…])\s*${NUMBER}(?:\s*(?:by|step)\s*${NUMBER})?`, "gi");
 
 /**
- * Return the distinct values of a list such as `1, 2, 4 to 10 by 2`; raises `RangeError` with a sentence.
- * `keepsCase`: for the words of a node, which may differ only in that.
+ * Parse a list such as `1, 2, 4 to 10 by 2` into its distinct values. They are sorted if all are numbers.
+ *
+ * @param maxCount The maximum number of values.
+ * @param keepsCase Whether words keep their case, which can matter for a node's constants. Otherwise they are converted
+ * to upper case.
+ * @throws RangeError with a message for the user, if the list is invalid, empty or too long.
  */
 export function parseValues(text: string, most: number, keepsCase = false): string[] {
   if (/(?<![\d.,])0,\d+(?![\d.]|,\d)/.test(text))
@@ -52,7 +56,11 @@ const SUGGESTED: Readonly<Record<string, string>> = {
   OPERATION_TIMEOUT: "5, 10, 20",
 };
 
-/** Return values to begin with; empty if there are no obvious ones. */
+/**
+ * Return a list of values to prefill the form with, or an empty string if the setting has no obvious ones.
+ *
+ * @param constant The description of the setting, if it is a constant of the user's node.
+ */
 export function suggestedValues(setting: string, constant?: NodeSetting): string {
   if (!constant) return SUGGESTED[setting] ?? "";
   const { kind, value, choices } = constant;

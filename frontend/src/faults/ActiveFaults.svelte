@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Active faults at the cursor, each with a button that ends it. */
+  /** Lists the faults that are active at the time cursor, with buttons to end them. */
   import type { Run } from "../run/run.svelte";
   import FaultIcon from "../ui/FaultIcon.svelte";
   import type { FaultView } from "../wire";
@@ -7,7 +7,9 @@
   let { run }: { run: Run } = $props();
 
   const HEAL = "HEAL";
-  /** HEAL ends all faults, so it has one button. */
+  /**
+   * `HEAL` ends all faults at once. With several faults, it therefore gets one shared button instead of one per fault.
+   */
   const several = $derived(run.faults.length > 1);
   const duration = ({ since, until }: FaultView) => `since tick ${since}${until === null ? "" : `, until ${until}`}`;
 </script>

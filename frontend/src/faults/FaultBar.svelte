@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The common faults, one click each, and the way to all others. */
+  /** Buttons that inject the most common faults with one click, and a button that opens the full list of faults. */
   import { plural } from "../run/phrasing";
   import { splitOf } from "../run/split";
   import type { Run } from "../run/run.svelte";
@@ -9,7 +9,9 @@
 
   let { run }: { run: Run } = $props();
 
-  /** While such a fault is active, its button ends it. */
+  /**
+   * The faults that last until they are ended. Each has one button, which starts the fault or ends it if it is active.
+   */
   const lasting = $derived([
     {
       line: "PARTITION HALVES",
@@ -28,7 +30,7 @@
   ]);
   const endsOthers = (one: FaultView) => run.faults.some((other) => other !== one && other.ends === one.ends);
   const members = $derived(run.shown!.peers.filter(({ state }) => state === "member").length);
-  /** Why a fault that needs `fewest` live members cannot begin at the cursor; null: it can. */
+  /** Return why a fault that needs `fewest` live members cannot be injected at the cursor, or null if it can. */
   const obstacle = (fewest: number): string | null =>
     run.disabledReason ??
     (members < fewest ? `This needs ${plural(fewest, "live member")}, and the group has ${members}.` : null);
@@ -37,6 +39,7 @@
     const clicked = lasting[index]!.active?.ends;
     await run.catchUp();
     const { line, fewest, active } = lasting[index]!;
+    // Act only if the button still has the meaning that it had when it was clicked.
     if (active?.ends === clicked && !obstacle(active ? 0 : fewest)) void run.act(clicked ?? line);
   }
 

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Form that injects a fault, with the timeline line that it produces. */
+  /** A form that injects one kind of fault. It previews the `AT` line that will be added to the scenario. */
   import Icon from "../ui/Icon.svelte";
   import { scenarioLoader } from "../run/scenarioLoader.svelte";
   import { validateForm, type FormValues, splitInHalves, lineOf, prefill } from "./formValues";
@@ -11,7 +11,7 @@
   const id = $props.id();
 
   let typed: FormValues = $state.raw({});
-  /** The line that the server rejected; its message stays until the line changes. */
+  /** The line that the server last rejected. The error is shown only while the form produces that same line. */
   let rejectedLine: string | null = $state(null);
 
   const context = $derived({
@@ -27,7 +27,7 @@
   const isValid = $derived(Object.keys(errors).length === 0);
   const rejection = $derived(rejectedLine === line ? run.rejection : null);
 
-  /** What to watch, like the demo, is about our store. */
+  /** The fault's description. The long version is about the built-in store, so a user's node gets only the summary. */
   const paragraph = $derived(run.node ? fault.summary : fault.paragraph);
 
   const errorOf = (field: FaultField): string | undefined =>

@@ -1,5 +1,7 @@
 <script lang="ts">
-  /** List of faults, each with the form that injects it; first only the common ones. */
+  /**
+   * A searchable list of faults, each of which expands to a form that injects it. At first it lists only common faults.
+   */
   import { onDestroy, onMount, tick } from "svelte";
   import FaultIcon from "../ui/FaultIcon.svelte";
   import { filterFaults, isOffered, COMMON_FAULTS } from "./formValues";
@@ -22,7 +24,7 @@
     all ? [hits.filter(({ on }) => on === "peers"), hits.filter(({ on }) => on === "network")] : [hits],
   );
   const NAMES = { peers: "Peers", network: "Network" };
-  /** The list is one tab stop: the open fault, else the first. */
+  /** The only fault that the Tab key stops at: the open fault, or else the first. Arrow keys reach the others. */
   const tabStop = $derived(hits.find(({ name }) => name === palette.chosen)?.name ?? hits[0]?.name);
 
   onMount(() => void palette.load());
@@ -70,7 +72,7 @@
     buttons[(at + step + buttons.length) % buttons.length]!.focus();
   }
 
-  /** Keys in the filter: down moves to the list, Enter opens the first hit. */
+  /** Handle a key press in the search field. Arrow Down moves to the list, and Enter also opens the first match. */
   function search(event: KeyboardEvent) {
     if (event.key !== "Enter" && event.key !== "ArrowDown") return;
     event.preventDefault();

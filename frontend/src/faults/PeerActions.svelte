@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Buttons with the actions for a peer. */
+  /** Buttons that act on one peer, such as Crash and Restart, and a menu with further faults for that peer. */
   import { onDestroy, onMount } from "svelte";
   import { peerActions } from "../run/peerActions";
   import type { Run } from "../run/run.svelte";

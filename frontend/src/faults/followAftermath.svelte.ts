@@ -1,4 +1,8 @@
-/** One sentence about what the last faults that a person injected have done. */
+/**
+ * Keeps up to date the status bar's sentence about the effects (the "aftermath") of the faults that the user injected.
+ *
+ * To find out which harm the faults caused, the server compares the run with the same run without them.
+ */
 import { onDestroy, untrack } from "svelte";
 import { checksLost, describeAftermath, interventionAt, patienceOf, settledAt } from "../run/aftermath";
 import { LatestQuery } from "../run/latestQuery.svelte";
@@ -8,12 +12,21 @@ import type { Lane } from "../wire";
 
 const HARMFUL: readonly Lane[] = ["unserved", "property", "error"];
 
-/** `why`: the question about the first check that the faults have cost. */
+/** The sentence and its status. `why` is the "Why?" query for the first check that failed because of the faults. */
 type Aftermath = ReturnType<typeof describeAftermath> & { readonly isOver: boolean; readonly why: string | undefined };
 
-/** Return a getter of the sentence at the cursor; null: no fault was injected. Call it while a component is set up. */
+/**
+ * Return a reactive getter for a sentence that describes the effects of the user's most recent faults.
+ *
+ * The getter returns null if no fault was injected before the time cursor, or if the sentence would be misleading next
+ * to a failed verdict. Call this function during a component's initialisation.
+ */
 export function followAftermath(run: Run): () => Aftermath | null {
-  /** Each answer costs the server a run, so it carries its question and is asked for sparingly. */
+  /**
+   * The comparison with the run without the faults. Each response is tagged with its query.
+   *
+   * Requests are rate-limited, because the server has to simulate a run for each one.
+   */
   const compared = new LatestQuery(
     async (query, signal) => ({ query, ...(await run.source.fetch("without", query, signal)) }),
     { interval: 1000 },
@@ -31,7 +44,7 @@ export function followAftermath(run: Run): () => Aftermath | null {
       ? { failed: checksOf(run.grade).filter(({ passed }) => passed === false), isFinal: !scoreOf(run.grade)?.open }
       : null,
   );
-  /** Changes whenever something goes wrong, which may be due to the faults. */
+  /** A fingerprint that changes whenever a check fails or another problem occurs, which the faults may have caused. */
   const trouble = $derived(
     [
       grade?.failed.length && scoreOf(run.grade)?.open,
@@ -41,7 +54,7 @@ export function followAftermath(run: Run): () => Aftermath | null {
     ].join(),
   );
   const last = $derived(intervention?.last ?? null);
-  /** The trouble that was known when each question was asked. An answer holds for as long as there is no other. */
+  /** The fingerprint at the time of each query. A response stays valid until the fingerprint or the faults change. */
   const troubleOf = new Map<string, string>();
   $effect(() => {
     if (last === null || !run.canAnswer("without")) return;
@@ -67,7 +80,7 @@ export function followAftermath(run: Run): () => Aftermath | null {
       grade,
       aheadOf: run.isAtFailedCheck && run.inPast ? now : undefined,
     });
-    // Below a final verdict of failure, that the last fault did no harm would seem to clear the earlier ones, too.
+    // If the run has failed, "the last fault did no harm" could be misread as covering the earlier faults too.
     const hasEarlier = run.info!.injected.some(({ tick, is_fault }) => is_fault && tick < intervention.first);
     if (!isBad && hasEarlier && run.hasEnded && run.status[0]?.tone === "bad") return null;
     const [lost] = checksLost({ comparison, grade });

@@ -1,19 +1,19 @@
-/** Values of the fault forms: defaults, validation, and the timeline line. */
+/** The logic of the fault forms: default values, validation, and building the scenario line for a fault. */
 import type { Selection } from "../routing/routes";
 import { quote, typedWord } from "../run/peerActions";
 import type { FaultForm, FaultField, KeyView, PeerView, RunInfo } from "../wire";
 
-/** Entered texts by name of the field. */
+/** The text in each field of a form, by field name. */
 export type FormValues = Readonly<Record<string, string>>;
 
-/** The snapshot in which the fault will be injected. */
+/** The state of the run at the moment when the fault will be injected. */
 export interface FormContext {
   readonly peers: readonly PeerView[];
   readonly tick: number;
   readonly ticks: number;
-  /** The kinds of messages of a user's node. */
+  /** The names of the message types, if the peers run a user's node. */
   readonly messages?: readonly string[] | undefined;
-  /** The key to offer unless one is selected. */
+  /** The default for a key field if no key is selected. */
   readonly key?: string | null | undefined;
 }
 
@@ -27,7 +27,7 @@ export const COMMON_FAULTS: readonly string[] = [
   "loss",
 ];
 
-/** What decides which faults a run can have. */
+/** The properties of a run that decide which faults apply to it. */
 interface Offering {
   readonly node: { readonly has_steps?: boolean } | null;
   readonly has: { readonly positions: boolean };
@@ -35,8 +35,10 @@ interface Offering {
 }
 
 /**
- * Whether a run can have a fault: only the built-in store forgets peers, only a ring has replicas of keys, and only a
- * class crashes within a step.
+ * Whether a fault applies to a run, so that the page should offer it.
+ *
+ * A restart that loses data needs peers with disks. `FORGET` needs the built-in store. A fault that names a key needs a
+ * ring. A crash in the middle of a handler needs a node with `has_steps`, that is, a Python class.
  */
 export function isOffered({ name, words, fields }: FaultForm, { node, has, hasDisks }: Offering): boolean {
   if (name === "restart-memory-lost") return hasDisks;
@@ -44,7 +46,7 @@ export function isOffered({ name, words, fields }: FaultForm, { node, has, hasDi
   return words === "FORGET" ? !node : has.positions || !fields.some(({ kind }) => kind === "key");
 }
 
-/** Return the faults whose texts contain all words. */
+/** Return the faults whose title, keywords, name or description contain every word in `words`, ignoring case. */
 export function filterFaults(faults: readonly FaultForm[], words: string): FaultForm[] {
   const wanted = words.toLowerCase().split(/\s+/).filter(Boolean);
   return faults.filter((fault) => {
@@ -53,7 +55,11 @@ export function filterFaults(faults: readonly FaultForm[], words: string): Fault
   });
 }
 
-/** Return the timeline line without its tick. Only valid if `validateForm` finds no error. */
+/**
+ * Return the scenario line for a filled-in form, without `AT` and the tick, such as "FAIL 3".
+ *
+ * The line is only meaningful if `validateForm` finds no error.
+ */
 export function lineOf(fault: FaultForm, values: FormValues): string {
   const parts = fault.fields.flatMap(({ name, kind, before }) => {
     const text = values[name]?.trim();
@@ -73,10 +79,10 @@ export function lineOf(fault: FaultForm, values: FormValues): string {
 
 // --- validation ---
 
-/** Keyword before one side of links → keyword before the other side. */
+/** Maps the keyword for one end of a network link to the keyword for the other end. */
 const SIDES: Readonly<Record<string, string>> = { FROM: "TO", TO: "FROM", BETWEEN: "AND", AND: "BETWEEN" };
 
-/** Return what is expected, by name of each invalid field. */
+/** Return an error message for each invalid field, by field name. The result is empty if the form is valid. */
 export function validateForm(
   fault: FaultForm,
   values: FormValues,
@@ -95,12 +101,15 @@ export function validateForm(
   );
 }
 
-/** Spellings such as `30 %`, `0,3` or `1–5` are left to the server, which reads them as in a scenario. */
+/**
+ * Whether the text uses a notation such as `30 %`, `0,3` or `1–5`, which is left to the server's parser to validate.
+ */
 function isOtherSpelling({ kind }: FaultField, text: string): boolean {
   const hasComma = !["peers", "groups", "receivers"].includes(kind) && /\d,\d/.test(text);
   return hasComma || (/\p{Nd}/u.test(text) && /[^ -~]|[%/_'"+{[(]|\.\.|\b(to|peers?|nodes?|ticks?)\b/i.test(text));
 }
 
+/** Return whether `text` is valid for the field (`fits`), and a message that describes valid input (`needed`). */
 function ruleOf(
   { kind }: FaultField,
   text: string,
@@ -162,7 +171,12 @@ function areGroups(text: string, size: number): boolean {
 
 // --- defaults ---
 
-/** Return the initial values: the selection, a default, or nothing for optional fields. */
+/**
+ * Return the initial text of each field in a fault's form.
+ *
+ * The fields for the target peer and the key use the current selection if possible. Other required fields get a
+ * default, and optional fields stay empty.
+ */
 export function prefill(fault: FaultForm, context: FormContext, selected: Selection | null): FormValues {
   const target = fault.fields.find(({ kind, optional }) => kind === "peer" || (kind === "peers" && !optional));
   return Object.fromEntries(
@@ -183,7 +197,9 @@ function defaultOf(field: FaultField, context: FormContext): string {
   return ruleOf(field, field.example, context).fits ? field.example : "";
 }
 
-/** A crashed peer to restart or forget; else peer 3, as in the examples. */
+/**
+ * Return a crashed peer for a fault that restarts or forgets one, and otherwise a live member. Prefers `EXAMPLE_PEER`.
+ */
 function defaultPeer(fault: FaultForm, { peers }: FormContext): number | "" {
   const fit = peers.filter(
     ({ state }) => state === (fault.does === "starts" || fault.words === "FORGET" ? "failed" : "member"),
@@ -192,9 +208,10 @@ function defaultPeer(fault: FaultForm, { peers }: FormContext): number | "" {
 }
 
 /**
- * Return the peers that are up in snapshot `tick`, but go down before an action that is injected there.
+ * Return the peers that are about to crash or leave, although snapshot `tick` still shows them as running.
  *
- * In the past, the action opens a branch, which has none of the later injected actions.
+ * Their actions take effect before any new action that is injected at `tick`. If `inPast` is true, only the scenario's
+ * own faults count, because the new action starts a branch that drops the later injected actions.
  */
 export function findPeersGoingDown({ faults, injected }: RunInfo, tick: number, inPast: boolean): number[] {
   const scheduled = faults.filter((fault) => fault.tick === tick);
@@ -204,7 +221,12 @@ export function findPeersGoingDown({ faults, injected }: RunInfo, tick: number, 
     .flatMap(({ peers }) => peers);
 }
 
-/** Return the member whose crash shows the most: the selected one, else one with a copy of the selected or `lastKey`. */
+/**
+ * Choose the live member for the "Crash a peer" button, or return null if there is none.
+ *
+ * The first choice is the selected peer. The second is a peer with a copy of the selected key, or of `lastKey` if no
+ * key is selected. Otherwise it is the member with the highest number.
+ */
 export function chooseVictim(
   peers: readonly PeerView[],
   keys: readonly KeyView[],
@@ -214,7 +236,7 @@ export function chooseVictim(
   const members = peers.filter(({ state }) => state === "member").map(({ peer }) => peer);
   const name = selected?.type === "key" ? selected.key : lastKey;
   const holders = keys.find(({ key }) => key === name)?.holders ?? [];
-  // The last member, since the first is the introducer.
+  // Prefer the last member, because the first is the introducer.
   return (
     [...(selected?.type === "peer" ? [selected.peer] : []), ...holders.toReversed()].find((peer) =>
       members.includes(peer),
@@ -224,7 +246,7 @@ export function chooseVictim(
   );
 }
 
-/** Return the members in two groups, such as "1-5 | 6-10"; empty if there are fewer than two. */
+/** Split the live members into two halves, written like "1-5 | 6-10". Returns "" if there are fewer than two. */
 export function splitInHalves(peers: readonly PeerView[]): string {
   const up = peers.filter(({ state }) => state === "member").map(({ peer }) => peer);
   const middle = Math.ceil(up.length / 2);

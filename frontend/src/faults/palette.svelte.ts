@@ -1,15 +1,16 @@
-/** State of the fault palette, which other parts of the page can open. */
+/** The state of the list of faults (the "palette"). It is shared, so that other components can open a fault's form. */
 import { readFaults, ApiError } from "../run/api";
 import type { FaultForm, Problem } from "../wire";
 
 class Palette {
   faults: readonly FaultForm[] = $state.raw([]);
   problem: Problem | null = $state.raw(null);
-  /** Name of the fault whose form is open. */
+  /** The name of the fault whose form is open, or null. */
   chosen: string | null = $state(null);
-  /** Another part of the page has opened a fault that the palette has not shown yet. */
+  /** True from a call of `show` until the palette starts to reveal the fault's form. */
   revealRequested = $state(false);
 
+  /** Fetch the list of faults unless it is already loaded. An API error is stored in `problem`. */
   async load(): Promise<void> {
     if (this.faults.length) return;
     try {
@@ -21,6 +22,7 @@ class Palette {
     }
   }
 
+  /** Open the form of the named fault, and make the palette scroll to it and focus it. */
   show(name: string): void {
     this.chosen = name;
     this.revealRequested = true;

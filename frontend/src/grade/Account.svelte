@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** What became of the files and people of a class: what staff have to settle, and what was assumed. */
+  /** Lists the problems with a class's upload that staff must resolve, and notes on what the grader assumed. */
   import type { LogGrading } from "../wire";
 
   let { grading }: { grading: LogGrading } = $props();

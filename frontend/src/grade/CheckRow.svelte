@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** One check. A lost one is open, with the explanation and the log lines behind it. */
+  /** An expandable row for one check of a grade, with its explanation and log lines. A failed check starts expanded. */
   import { untrack } from "svelte";
   import { snapshotAfter, runRoute, type Selection } from "../routing/routes";
   import { link } from "../routing/router.svelte";
@@ -12,12 +12,12 @@
 
   let { check, replay }: { check: Check; replay: string | null } = $props();
   let open = $state(untrack(() => check.passed === false));
-  /** Number of the line around which the log is shown. */
+  /** The line number at which the log viewer is open, or null if it is closed. */
   let around: number | null = $state(null);
 
   const { evidence, explanation } = $derived(check);
   const ruling = $derived(verdict(check));
-  /** Step of the scenario that the check is about, such as 3.1. */
+  /** The step of the course's read or update test that this check belongs to, such as "3.1". */
   const step = $derived(/^(?:read|update)\.([\d.]+)$/.exec(check.id)?.[1]);
   const selection: Selection | null = $derived.by(() => {
     const [key, peer] = [explanation?.keys[0], explanation?.peers[0]];

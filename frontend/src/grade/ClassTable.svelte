@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Table of submissions, sortable and filterable, with links to the lost checks. */
+  /** A sortable, filterable table of a class's submissions. Each check that lost points links to its replay, if any. */
   import { type GradeRoute, snapshotAfter, runRoute } from "../routing/routes";
   import { link, router } from "../routing/router.svelte";
   import {
@@ -23,6 +23,7 @@
     route,
   }: {
     submissions: readonly Submission[];
+    /** The submissions that match the filter. */
     found: readonly Submission[];
     kinds: readonly Assignment[];
     rubrics: readonly Rubric[];

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** A class: distribution of points, the most frequent lost checks, and a table of submissions. */
+  /** The results of a whole class: a histogram of points, the checks failed most often, and a table of submissions. */
   import type { GradeRoute } from "../routing/routes";
   import { router } from "../routing/router.svelte";
   import { assignmentsIn, type Rubric, RUBRICS, sectionOf, type Submission } from "../run/submissions";
@@ -17,7 +17,7 @@
     submissions: readonly Submission[];
     route: GradeRoute;
     grading: LogGrading;
-    /** Called with the grading after staff have decided something. */
+    /** Called with the updated grading after staff correct a grade or change an export setting. */
     onchange: (grading: LogGrading) => void;
   }
   let { submissions, route, grading, onchange }: Props = $props();

@@ -1,11 +1,11 @@
 <script lang="ts">
-  /** The grades that staff have corrected, and a form for one more. */
+  /** Lists the grades that staff have corrected by hand, with a form to add another correction. */
   import { csvFile, download } from "../ui/download";
   import type { Correction, MarkSheet, StaffChoices } from "../wire";
 
   interface Props {
     sheet: MarkSheet;
-    /** Resolves to whether the server has taken them. */
+    /** Sends the changed choices to the server, and resolves to whether it accepted them. */
     choose: (choices: Partial<StaffChoices>) => Promise<boolean>;
   }
   let { sheet, choose }: Props = $props();
@@ -23,14 +23,15 @@
   let student = $state("");
   let assignment = $state<Correction["assignment"]>(null);
   let decision = $state<"points" | "excused" | "dropped">("points");
-  // As a text, since a field for numbers drops a decimal comma in some browsers.
+  // The points are entered as text, because in some browsers a number field drops a decimal comma.
   let points = $state("");
   let reason = $state("");
   const fullMarks = $derived(sheet.maxima[assignment ?? kinds[0] ?? "mp2"] ?? 90);
 
   async function add(event: SubmitEvent) {
     event.preventDefault();
-    // With its assignment, a correction cannot slip into the next one's grading.
+    // Store the assignment, so that the correction is not applied to a later assignment by mistake. Only dropping the
+    // course applies to all assignments.
     const own = decision === "dropped" ? null : (assignment ?? kinds[0] ?? null);
     const given = decision === "points" ? Number(points.replace(",", ".")) : decision;
     const added = { student, assignment: own, points: given, reason };

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** What staff take from a class: its files and corrections, the links for its students, and similar solutions. */
+  /** Tools for course staff: report downloads, a link for each student, grade corrections, and similar solutions. */
   import { formatUrl, type GradeRoute, IS_SITE } from "../routing/routes";
   import { chooseForClass, readProgramGrading, readReport } from "../run/api";
   import type { Submission } from "../run/submissions";
@@ -36,6 +36,7 @@
       (error: Error) => showToast(error.message, "Not downloaded", "bad"),
     );
 
+  /** Send changed corrections or export settings to the server. Resolves to false, with a toast, if that fails. */
   async function choose(choices: Partial<StaffChoices>): Promise<boolean> {
     try {
       onchange(await chooseForClass(id, { ...sheet!.choices, ...choices }));

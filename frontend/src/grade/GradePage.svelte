@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Page of graded logs: the upload form, a submission, or a class. */
+  /** The grading page. Depending on the route, it shows the upload form, one submission, or a whole class. */
   import { untrack } from "svelte";
   import { type GradeRoute, gradeRoute, IS_SITE } from "../routing/routes";
   import { link } from "../routing/router.svelte";

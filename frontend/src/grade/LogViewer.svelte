@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The log around a line. The user can load earlier and later lines. */
+  /** Shows the lines of a log around a given line. The user can load earlier and later lines. */
   import { untrack } from "svelte";
   import { readLines, ApiError } from "../run/api";
   import type { LogLines } from "../wire";
@@ -11,9 +11,10 @@
     onclose,
   }: { replay: string; line: number; marked: readonly number[]; onclose: () => void } = $props();
 
+  /** The number of lines shown at first on each side of `line`. */
   const AROUND = 12;
   const MORE = 100;
-  /** Maximum number of lines shown; loading more drops lines at the other end. */
+  /** The limit on the lines shown. Beyond it, loading more lines drops lines at the other end. */
   const MAX_LINES = 1_000;
 
   let from = $state(untrack(() => Math.max(1, line - AROUND)));

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** A class in one assignment and rubric: distribution of points, and the checks that were lost most often. */
+  /** A class's statistics for one assignment and rubric: a histogram of points, and the checks failed most often. */
   import { ASSIGNMENTS, type Assignment, type Rubric, sectionOf, type Submission } from "../run/submissions";
   import Table, { type Column } from "../ui/Table.svelte";
   import { plural } from "../run/phrasing";
@@ -12,15 +12,16 @@
     rubric,
     onpick,
   }: {
-    /** The filtered submissions. */
+    /** The submissions that match the filter. The statistics cover only these. */
     submissions: readonly Submission[];
     all: readonly Submission[];
     kind: Assignment;
     rubric: Rubric;
-    /** Filters the submissions that lost points in a check. */
+    /** Called with the id of a clicked check, to show only the submissions that lost points in it. */
     onpick: (id: string) => void;
   } = $props();
 
+  /** The number of checks listed until the user expands the list. */
   const FEW = 5;
   let table = $state(false);
   let every = $state(false);

@@ -1,5 +1,9 @@
 <script lang="ts">
-  /** What an import will do on a learning platform, and the choice of where the points go. */
+  /**
+   * Exports grades to a learning platform such as Canvas.
+   *
+   * Staff choose the assignments and their gradebook columns, and see which existing grades the import would replace.
+   */
   import { plural } from "../run/phrasing";
   import type { MarkSheet, PlatformTable, StaffChoices } from "../wire";
 

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Form that asks for the scenario of a log. */
+  /** A form in which the user chooses the course scenario that a log should be graded as. */
   import { untrack } from "svelte";
   import { ASSIGNMENTS, ASSIGNMENT_IDS, SCENARIOS } from "../run/submissions";
 

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** "Strict" sounds like fewer points, which it need not be. */
+  /** A note that explains why the strict rubric can give more points than the official one, despite its name. */
 </script>
 
 <p class="quiet small">

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** One submission: checks by rubric and log, with explanations of lost points. */
+  /** The grade of one submission. It lists the checks by rubric and log, and explains the lost points. */
   import { type GradeRoute, gradeRoute, runRoute } from "../routing/routes";
   import { link, router } from "../routing/router.svelte";
   import {
@@ -35,17 +35,17 @@
   const sets = $derived(
     ASSIGNMENT_IDS.flatMap((kind) => submission.sets.filter((set) => set.kind === kind && set[shown] && !set.error)),
   );
-  /** Gradings that an earlier release has stored have none. */
+  /** The causes of lost points. Gradings stored by older releases do not have them. */
   const causes = $derived(sets.flatMap((set) => set.to_mend?.[shown] ?? []));
   const notes = $derived(submission.sets.flatMap((set) => (rules && set.error ? [] : set.notes)));
   const compiler = $derived(submission.sets.flatMap((set) => (rules && set.error ? set.notes : [])));
   const isCorrected = $derived(submission.sets.some((set) => set.verdict?.id === "correction"));
   const logs = $derived(submission.sets.flatMap((set) => set.logs));
   const only = $derived(!rules && all.length === 1 && logs.length === 1 ? logs[0]! : null);
-  /** A log that can be graded as another scenario. */
+  /** The only uploaded log, as a file or a replay id, if the user can grade it again as another scenario. */
   const single = $derived(upload.unclear?.grading === route.grading ? upload.unclear.file : only?.replay);
   const classmates = $derived(staff.opened?.submissions ?? []);
-  /** In the class that this tab has opened; -1: it is not in it. */
+  /** The index of this submission in the class that this browser tab has opened, or -1 if it is not in that class. */
   const place = $derived(classmates.findIndex((one) => one === submission || pageOf(one) === route.grading));
   const neighbours = $derived([
     ["Previous", classmates[place - 1]],

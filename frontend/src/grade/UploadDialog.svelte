@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Dialog of an upload: its progress, or a problem. */
+  /** A dialog that shows the progress of an upload, or the reason why it failed. */
   import { plural } from "../run/phrasing";
   import Modal from "../ui/Modal.svelte";
   import { upload } from "./upload.svelte";

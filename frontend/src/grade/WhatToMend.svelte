@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The distinct causes of lost points, each with its cost and the line that shows it. */
+  /** Lists what a student should fix: each cause of lost points, how many it costs, and a log line as evidence. */
   import { plural } from "../run/phrasing";
   import type { ToMend } from "../wire";
 

@@ -1,4 +1,4 @@
-/** Sorting, filtering and statistics of a class. */
+/** Sorts and filters the submissions of a class of students, and computes statistics on them. */
 import { isLost, type Assignment, lostChecks, type Rubric, sectionOf, type Submission } from "../run/submissions";
 
 /** Columns of the table of submissions. */
@@ -6,19 +6,22 @@ export type SortColumn = "name" | "lost" | `${Assignment}.${Rubric}`;
 
 export interface SortOrder {
   readonly column: SortColumn;
+  /** Whether the order is descending. */
   readonly down: boolean;
 }
 
+/** Parse a sort order from the URL, such as "-lost", where "-" means descending. The default is ascending by name. */
 export function readOrder(text: string | null): SortOrder {
   const known = /^(-?)(name|lost|mp[12]\.(?:official|strict))$/.exec(text ?? "");
   return known ? { column: known[2] as SortColumn, down: known[1] === "-" } : { column: "name", down: false };
 }
 
+/** Format a sort order for the URL, such as "name" or "-lost". This is the inverse of `readOrder`. */
 export const writeOrder = ({ column, down }: SortOrder): string => (down ? "-" : "") + column;
 
 const collator = new Intl.Collator("en", { numeric: true });
 
-/** Return a sorted copy. Missing values come last in both directions; equal ones are sorted by name. */
+/** Return a sorted copy of the submissions. Missing values come last in both directions. Ties are sorted by name. */
 export function sorted(submissions: readonly Submission[], order: SortOrder): Submission[] {
   const keyed = submissions.map((one) => ({ one, key: keyOf(one, order.column) }));
   const sign = order.down ? -1 : 1;
@@ -38,7 +41,11 @@ function keyOf(submission: Submission, column: SortColumn): number | null {
   return sectionOf(submission, kind, rubric)?.total ?? null;
 }
 
-/** Return the submissions whose path, lost checks or error contain all words. */
+/**
+ * Return the submissions that match every word in `words`, ignoring case.
+ *
+ * The search covers a submission's path, its error, and the ids and titles of the checks in which it lost points.
+ */
 export function filterSubmissions(submissions: readonly Submission[], words: string): readonly Submission[] {
   const wanted = words.toLowerCase().split(/\s+/).filter(Boolean);
   if (!wanted.length) return submissions;
@@ -67,7 +74,7 @@ export interface Bin {
   readonly count: number;
 }
 
-/** Return a histogram of points: bins of ten, and a separate one for full marks. */
+/** Return a histogram of the point totals. The bins are ten points wide, and a last bin counts full marks (`max`). */
 export function distribution(totals: readonly number[], max: number): Bin[] {
   const bins: Bin[] = [];
   for (let from = 0; from < max; from += 10) {
@@ -82,14 +89,14 @@ export function distribution(totals: readonly number[], max: number): Bin[] {
 export interface FailingCheck {
   readonly id: string;
   readonly title: string;
-  /** Number of submissions that lost points here, and number that have the check. */
+  /** `lost` submissions lost points in this check, and `of` submissions have the check at all. */
   readonly lost: number;
   readonly of: number;
-  /** Mean loss of points in those. */
+  /** The mean number of points lost, among the submissions that lost any in this check. */
   readonly mean: number;
 }
 
-/** Return the checks in which points were lost, the most frequent first. */
+/** Return the checks in which any submission lost points. The check that affects most submissions comes first. */
 export function failingChecks(submissions: readonly Submission[], kind: Assignment, rubric: Rubric): FailingCheck[] {
   const found = new Map<string, { title: string; lost: number; of: number; points: number }>();
   for (const submission of submissions)

@@ -1,20 +1,24 @@
-/** Dropped or chosen files with their paths, and packing them into a zip. */
+/** Collects the files that the user drops or chooses, and packs them into a zip archive for upload. */
 
-// --- dropped or chosen ---
+// --- collecting files ---
 
 export interface FileWithPath {
   readonly path: string;
   readonly file: File;
 }
 
-/** Maximum number of files: a class has fewer, a dropped disk has more. */
+/** The maximum number of files in dropped folders. It is enough for a class, but stops a drop of a whole disk. */
 const MAX_FILES = 20_000;
 
 /** Return the files of a file input, with their paths if a folder was chosen. */
 export const chosenFiles = (files: Iterable<File>): FileWithPath[] =>
   [...files].map((file) => ({ path: file.webkitRelativePath || file.name, file }));
 
-/** Return the files of a drop, including those in folders. Call it in the event handler: `transfer` is emptied afterwards. */
+/**
+ * Return the dropped files, including those inside folders. Rejects with a `RangeError` if folders hold too many.
+ *
+ * Call this synchronously in the drop handler, because the browser empties `transfer` afterwards.
+ */
 export function droppedFiles(transfer: DataTransfer): Promise<FileWithPath[]> {
   const entries = [...transfer.items].flatMap((item) => item.webkitGetAsEntry?.() ?? []);
   const plain = chosenFiles(transfer.files);
@@ -37,7 +41,7 @@ const isFolder = (entry: FileSystemEntry): entry is FileSystemDirectoryEntry => 
 const fileOf = (entry: FileSystemFileEntry): Promise<File> =>
   new Promise((resolve, reject) => entry.file(resolve, reject));
 
-/** Return the entries of a folder. `readEntries` returns a hundred at a time, then none. */
+/** Return all entries of a folder. `readEntries` returns them in batches, and an empty batch at the end. */
 async function children(folder: FileSystemDirectoryEntry): Promise<FileSystemEntry[]> {
   const reader = folder.createReader();
   const all: FileSystemEntry[] = [];
@@ -49,10 +53,16 @@ async function children(folder: FileSystemDirectoryEntry): Promise<FileSystemEnt
 }
 
 const HIDDEN = /(^|\/)(\.|__MACOSX\/)/;
-/** The bulk of a submission, which is not worth sending. */
+/** Matches large files that log grading does not need, such as sources, binaries and images. */
 const BULK = /(\.(c|cpp|h|o|exe|py|pdf|png|jpe?g|mp4|jsonl)|(^|\/)(Application|msgcount\.log))$/i;
 
-/** Return the files to send; the server tells which are logs. Bulk goes empty, so that each student is listed. */
+/**
+ * Return the files to upload for log grading. The server decides which of them are logs.
+ *
+ * A single file is returned as it is. Otherwise, hidden files are left out, and files such as sources and images are
+ * replaced by empty ones, so that the server still sees every student's folder. The result is empty if no file could be
+ * a log.
+ */
 export function logsAmong(files: readonly FileWithPath[]): readonly FileWithPath[] {
   if (files.length === 1) return files;
   const visible = files.filter(({ path }) => !HIDDEN.test(path));
@@ -60,13 +70,13 @@ export function logsAmong(files: readonly FileWithPath[]): readonly FileWithPath
   return visible.map(({ path, file }) => ({ path, file: BULK.test(path) ? new File([], file.name) : file }));
 }
 
-/** Return the common top folder of all paths, or null. */
+/** Return the name of the top-level folder that contains all the files, or null if there is none. */
 export function folderOf(files: readonly FileWithPath[]): string | null {
   const first = files[0]?.path.split("/")[0] ?? "";
   return files.length && files.every(({ path }) => path.startsWith(`${first}/`)) ? first : null;
 }
 
-// --- zip, which preserves the paths ---
+// --- writing a zip archive, which preserves the paths ---
 
 export interface ZipEntry {
   readonly path: string;
@@ -76,7 +86,7 @@ export interface ZipEntry {
 const LOCAL = 0x04034b50;
 const CENTRAL = 0x02014b50;
 const END = 0x06054b50;
-/** Version 2.0, names in UTF-8, deflated, and the earliest date of the format. */
+/** Header fields: zip version 2.0, UTF-8 names, deflate compression, and 1 January 1980 as the date of every file. */
 const VERSION = 20;
 const UTF8 = 0x800;
 const DEFLATED = 8;
@@ -87,13 +97,14 @@ const TABLE = Uint32Array.from({ length: 256 }, (_, n) => {
   return n;
 });
 
+/** Return the CRC-32 checksum that the zip format uses, as an unsigned integer. */
 export function crc32(bytes: Uint8Array): number {
   let crc = ~0;
   for (let i = 0; i < bytes.length; i++) crc = TABLE[(crc ^ bytes[i]!) & 0xff]! ^ (crc >>> 8);
   return ~crc >>> 0;
 }
 
-/** Return a zip of the files. `onProgress` receives the number of files packed so far. */
+/** Return a zip archive of the files. `onProgress` is called after each file with the number packed so far. */
 export async function zip(files: readonly ZipEntry[], onProgress: (done: number) => void = () => {}): Promise<Blob> {
   const parts: BlobPart[] = [];
   const directory: BlobPart[] = [];
@@ -137,7 +148,7 @@ export async function zip(files: readonly ZipEntry[], onProgress: (done: number)
 const deflate = (file: Blob): Promise<Blob> =>
   new Response(file.stream().pipeThrough(new CompressionStream("deflate-raw"))).blob();
 
-/** Encode numbers as little-endian, each with its width in bytes. */
+/** Encode unsigned integers in little-endian order. Each field is a value and its width in bytes. */
 function header(...fields: (readonly [value: number, width: 2 | 4])[]): ArrayBuffer {
   const view = new DataView(new ArrayBuffer(fields.reduce((sum, [, width]) => sum + width, 0)));
   let at = 0;

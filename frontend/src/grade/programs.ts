@@ -5,11 +5,11 @@ import type { FileWithPath } from "./files";
 const SOURCE = /MP[12]Node(?=(-\d+)?\.cpp)/g;
 const NAMED_LOG = new RegExp(`(${SCENARIOS.map(({ name }) => name).join("|")}|dbg\\.\\d)(?=(/dbg)?\\.log)`, "g");
 const ARCHIVE = /\.(zip|tar|tgz)/i;
-/** What a build makes anew. */
+/** Matches build outputs. They need not be uploaded, because the server builds them again. */
 const BUILT = /(^|\/)Application$|\.o$/;
 const HIDDEN = /(^|\/)\./;
 const TABLE = /^[^/]+\.[ct]sv$/i;
-/** A zip lists its files at its end, within this many bytes for a class. */
+/** How many bytes are read from the end of a zip, where its file names are listed. This is enough for a class. */
 const DIRECTORY_BYTES = 4 << 20;
 
 export const NO_PROGRAMS =
@@ -17,13 +17,18 @@ export const NO_PROGRAMS =
   "Or run make and ./Application testcases/NAME.conf, and drop its dbg.log here.";
 
 export interface Content {
-  /** `perhaps`: there are archives whose files the page cannot see, such as those of a class. */
+  /** Whether there are C++ sources. "perhaps" means that none were seen, but there are archives that may hold some. */
   readonly sources: "yes" | "perhaps" | "no";
-  /** `named`: they were kept to be graded, by as many as have sources. `last`: only what the last run left. */
+  /**
+   * Which logs there are, or null for none.
+   *
+   * "named" means that at least as many students have logs saved for grading, such as `read.log`, as have sources.
+   * "last" means that fewer have, or that there is only the `dbg.log` that the last run left behind.
+   */
   readonly logs: "named" | "last" | null;
 }
 
-/** Return what the names of files, and of those in zips, tell. */
+/** Guess whether an upload contains C++ sources and logs. Only file names are used, including those inside zips. */
 export async function contentOf(files: readonly FileWithPath[]): Promise<Content> {
   const seen = { archives: false, last: false };
   const [sources, named] = [new Map<string, number>(), new Map<string, number>()];
@@ -34,7 +39,7 @@ export async function contentOf(files: readonly FileWithPath[]): Promise<Content
     tally(named, names.match(NAMED_LOG));
     seen.last ||= names.includes("dbg.log");
   }
-  // One student's logs do not make a class of programs a class of logs.
+  // Estimate the numbers of students, so that one student's logs do not switch a whole class to log grading.
   const [withSources, withLogs] = [Math.max(0, ...sources.values()), Math.max(0, ...named.values())];
   return {
     sources: withSources ? "yes" : seen.archives ? "perhaps" : "no",
@@ -46,7 +51,12 @@ function tally(counts: Map<string, number>, names: readonly string[] | null): vo
   for (const name of names ?? []) counts.set(name, (counts.get(name) ?? 0) + 1);
 }
 
-/** Return the files to send. What is needless goes empty, so that each student is listed. */
+/**
+ * Return the files to upload for program grading.
+ *
+ * Hidden files are left out. Build outputs, and logs inside a program's folder, are replaced by empty files, so that
+ * the server still sees every student's folder.
+ */
 export function sourcesAmong(files: readonly FileWithPath[]): FileWithPath[] {
   const homes = new Set(files.filter(({ path }) => path.match(SOURCE)).map(({ path }) => path.replace(/[^/]*$/, "")));
   const isInProgram = (path: string) =>
@@ -57,7 +67,12 @@ export function sourcesAmong(files: readonly FileWithPath[]): FileWithPath[] {
     .map(({ path, file }) => ({ path, file: isNeedless(path) ? new File([], file.name) : file }));
 }
 
-/** Return the tables that were dropped beside the folder or archive of a class, by the field that takes each. */
+/**
+ * Return the CSV and TSV files that were dropped next to a class's folder or archive.
+ *
+ * Each is paired with its field in the upload form: "corrections" if its name contains "correction", and otherwise
+ * "roster". The result is empty if there are only tables, or if other loose files were dropped too.
+ */
 export function tablesAmong(files: readonly FileWithPath[]): [field: string, table: FileWithPath][] {
   const tables = files.filter(({ path }) => TABLE.test(path));
   const isBeside = files.every(({ path }) => TABLE.test(path) || path.includes("/") || ARCHIVE.test(path));

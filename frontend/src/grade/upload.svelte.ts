@@ -1,4 +1,4 @@
-/** Upload of logs and programs: packing, sending, grading, and problems. */
+/** Uploads logs or C++ programs for grading, and tracks the progress for `UploadDialog`. */
 import { gradeRoute } from "../routing/routes";
 import { router } from "../routing/router.svelte";
 import {
@@ -24,23 +24,27 @@ export type Phase =
   | { readonly name: "grading" }
   | { readonly name: "rejected"; readonly problem: Problem };
 
-/** Between two looks at a grading of programs, in milliseconds. */
+/** The time between status requests while the server grades programs. */
 const POLL = 500;
 const INVALID = 422;
 const UNREADABLE = "The files could not be read; choose them again.";
 
 class Upload {
   phase: Phase = $state.raw({ name: "idle" });
-  /** Text about the uploaded files: a name or their number. */
+  /** Describes the upload in the dialog's title: a file or folder name, or the number of files. */
   label = $state("");
-  /** The last grading, which need not be fetched again. */
+  /** The result of the last upload, kept so that the grading page does not have to fetch it again. */
   newest: LogGrading | null = $state.raw(null);
-  /** A single log that does not tell its scenario; the server has not stored it. */
+  /** The uploaded log, if its scenario was not detected. It is kept for a retry, as the server does not store it. */
   unclear: { readonly grading: string; readonly file: File } | null = $state.raw(null);
   private singleLog: File | null = null;
   private stop = new AbortController();
 
-  /** Upload files, unless an upload is in progress. */
+  /**
+   * Upload files and open their grades. Does nothing if an upload is already in progress.
+   *
+   * The file names decide whether the files are graded as programs or as logs. Errors are reported through `phase`.
+   */
   async start(files: Promise<readonly FileWithPath[]> | readonly FileWithPath[]): Promise<void> {
     if (!["idle", "rejected"].includes(this.phase.name)) return;
     await this.attempt(async (signal) => {
@@ -81,7 +85,7 @@ class Upload {
       this.label = only?.name ?? `${logs.length} files`;
       this.singleLog = only;
       const graded: LogGrading = await this.send("/grade-log", await formOf(logs, "log"), signal);
-      // Those without logs may have handed in the programs, and a class is one table.
+      // Students without logs may have handed in programs. Grade the class again, so that one table has everyone.
       const isMixed = content.sources === "yes" && !!graded.sheet && graded.sets.some(({ kind }) => kind === null);
       if (isMixed && (await mayGradePrograms()))
         return await this.gradePrograms(await formOf(sourcesAmong(all), "file"), signal);
@@ -89,7 +93,7 @@ class Upload {
     });
   }
 
-  /** Grade a single log again, as a log of `scenario`. `log`: a file, or the replay of a stored log. */
+  /** Grade a single log again as the given scenario. `log` is the file, or the replay id of a log on the server. */
   async retryAs(scenario: string, name: string, log: File | string): Promise<void> {
     await this.attempt(async (signal) => {
       this.label = name;
@@ -100,7 +104,7 @@ class Upload {
     });
   }
 
-  /** Cancel the upload, or close its problem. */
+  /** Cancel the upload in progress, or dismiss the error of a failed upload. */
   cancel(): void {
     this.stop.abort();
     this.phase = { name: "idle" };
@@ -159,7 +163,7 @@ class Upload {
     this.phase = { name: "rejected", problem: reason };
   }
 
-  /** Return the form to send. Files in folders become one zip, which preserves their paths. */
+  /** Return form data with the files. If any is in a folder, all are packed into one zip to preserve their paths. */
   private async form(files: readonly FileWithPath[], field: "log" | "file"): Promise<FormData> {
     const form = new FormData();
     if (!files.some(({ path }) => path.includes("/"))) {
@@ -181,7 +185,11 @@ class Upload {
 
 export const upload = new Upload();
 
-/** Return a file's name as both sh and PowerShell read it; they escape a quote differently. */
+/**
+ * Quote a file name so that it works in both sh and PowerShell.
+ *
+ * The two shells escape quotes differently, so a name that contains a single quote is replaced by a placeholder.
+ */
 function shellWord(name: string): string {
   if (/['‘’‚‛]/.test(name)) return "FILE.py";
   return /^\w[\w./-]*$/.test(name) ? name : `'./${name}'`;

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** How much of a node's code a search has reached, and what it has left out. */
+  /** Shows the code coverage of a failure search: the lines that never ran, and the conditions that never varied. */
   import type { CodeCoverage } from "../wire";
   import { codeCounts, gapKind, gapPlace } from "./gapWords";
 

@@ -1,5 +1,7 @@
 <script lang="ts">
-  /** Dialog that searches for a failure around a scenario, and opens the run that it finds. */
+  /**
+   * The "Find a failure" button and its dialog, which runs a failure search on a scenario and can open each finding.
+   */
   import { untrack } from "svelte";
   import { encodeLink } from "../routing/shareLink";
   import { type RunRoute, runRoute, formatUrl } from "../routing/routes";
@@ -23,17 +25,24 @@
     name: string;
     /** The scenario, to which the search adds faults and operations. */
     text: string;
-    /** A failure has been found before. */
+    /** Whether a failure was found before. The button then says "Find another failure". */
     again?: boolean;
-    /** Called first, and may change `name` and `text`; false: there is nothing to search. */
+    /**
+     * Called before the dialog opens, and may change `name` and `text`. If it resolves to false, the dialog stays
+     * closed.
+     */
     prepare?: () => Promise<boolean>;
-    /** Opens a finding; undefined: on a new page. With it, only violated guarantees count. */
+    /**
+     * Called with a clicked finding and the route to its violation. If omitted, the finding opens on a new page.
+     *
+     * If it is given, the search looks only for violated guarantees.
+     */
     onfound?: (finding: Finding, moment: RunRoute) => void;
   } = $props();
   let open = $state(false);
-  /** A node has its own properties, and the server knows the faults that fit it. */
+  /** Whether the peers run a user's node. The server then chooses the properties to check and the faults to inject. */
   const isNode = $derived(namesNode(text));
-  /** Search for violated guarantees only, not for every inconsistent answer. */
+  /** Whether to search only for violated guarantees, and skip wrong answers that are known limits of the store. */
   let strict = $state(untrack(() => onfound !== undefined));
 
   const now = $derived(failureSearch.latest);

@@ -1,36 +1,45 @@
-/** The failure search on the server, and its findings. */
+/** Starts and stops a failure search on the server, and polls it for progress and findings. */
 import { endHunt, readHunt, ApiError, startHunt } from "../run/api";
 import type { Assumption, Hunt, Problem } from "../wire";
 
 /** Milliseconds between two polls. The server cancels a search that no page polls. */
 const POLL_INTERVAL = 400;
 
-/** Inconsistent answers to clients, and the faults that cause most of them. */
+/** The options of a non-strict search: look for any inconsistent answer, using the faults that most often cause one. */
 const ANY_FAILURE = { promise: ["consistency"], faults: ["partition", "churn", "replicas", "mixed"] };
 
 class FailureSearch {
-  /** Progress and findings of the last search; null: none. */
+  /** The progress and findings of the latest search, or null until the server has reported on it. */
   latest: Hunt | null = $state.raw(null);
   problem: Problem | null = $state.raw(null);
-  /** What the node assumes. It outlasts `latest`, so that its checkboxes keep the focus. */
+  /**
+   * The node's assumptions about faults. They stay while `latest` is reset, so that their checkboxes keep the focus.
+   */
   assumptions: readonly Assumption[] = $state.raw([]);
-  /** Scenario of the search, and the seed of its schedules. */
+  /** The scenario of the latest search. `seed` grows with each search of it, so that each tries different faults. */
   private text = "";
   private seed = 0;
   private requests = 0;
-  /** The job that has to end before another can start; empty: none. */
+  /** The id of the running job, which must end before another can start. It is empty if no job is running. */
   private job = "";
-  /** The server runs one search at a time, so a start or a stop waits for the one before it. */
+  /** The latest start or stop request. The next one waits for it, because the server runs one search at a time. */
   private turn: Promise<unknown> = Promise.resolve();
 
   readonly running = $derived(this.latest?.state === "running");
 
-  /** Show the findings for a scenario; search if there are none. */
+  /**
+   * Start a search of the scenario `text`, unless the latest search was of the same text and its results are still
+   * here.
+   */
   open(name: string, text: string, strict: boolean): void {
     if (text !== this.text || !this.latest) void this.start(name, text, strict);
   }
 
-  /** Start a search with new schedules. `strict`: for violated guarantees only. */
+  /**
+   * Cancel any running search, and start another with a new seed. Resolves when that search ends or is replaced.
+   *
+   * @param strict Whether to look only for violated guarantees, rather than for any inconsistent answer.
+   */
   async start(name: string, text: string, strict: boolean): Promise<void> {
     if (text !== this.text) [this.seed, this.assumptions] = [0, []];
     this.text = text;
@@ -47,7 +56,7 @@ class FailureSearch {
     });
   }
 
-  /** Drop an assumption of the node, or take it up again, and search anew. */
+  /** Turn one of the node's assumptions off or back on, and restart the search of the scenario `name` and `text`. */
   async toggle(assumption: string, name: string, text: string): Promise<void> {
     this.assumptions = this.assumptions.map((one) =>
       one.name === assumption ? { ...one, is_dropped: !one.is_dropped } : one,
@@ -55,7 +64,7 @@ class FailureSearch {
     await this.start(name, text, true);
   }
 
-  /** Cancel the search; its findings stay. */
+  /** Stop the search, and keep the findings that it has made so far. */
   async stop(): Promise<void> {
     await this.follow(async () => {
       const job = (await this.cancel()) || this.latest?.job;
@@ -63,7 +72,7 @@ class FailureSearch {
     });
   }
 
-  /** End the job that runs, and return it. It may have ended by itself since the last poll. */
+  /** End the running job on the server, and return its id, or "" if there is none. It may have finished already. */
   async cancel(): Promise<string> {
     const job = this.job;
     this.job = "";
@@ -71,6 +80,9 @@ class FailureSearch {
     return job;
   }
 
+  /**
+   * Call `send` after the previous request has finished. Then poll the search until it ends or a newer call takes over.
+   */
   private async follow(first: () => Promise<Hunt | null>): Promise<void> {
     const request = ++this.requests;
     const begun = this.turn.then(first);

@@ -1,4 +1,4 @@
-/** A finding in plain words. The name of its property follows, since the workbench lists it by that. */
+/** Texts that describe a finding of the failure search in plain words. */
 
 const FAILURES: Readonly<Record<string, string>> = {
   consistency: "A client got a wrong answer",
@@ -15,9 +15,18 @@ const FAILURES: Readonly<Record<string, string>> = {
   code: "The node's code raised an error",
 };
 
+/**
+ * Return a title for a violated property, such as "A saved value was lost (durability)".
+ *
+ * The title includes the property's name, because the run's page lists the property under that name.
+ */
 export const failureTitle = (property: string): string =>
   property in FAILURES ? `${FAILURES[property]} (${property})` : `A promise was broken (${property})`;
 
-/** `excuse`: a sentence on the circumstances under which the store promises nothing. */
+/**
+ * Return a note that a failure is a known limit of the store, not a bug.
+ *
+ * @param exemption A sentence that describes the circumstances in which the guarantee does not apply.
+ */
 export const explainExcuse = (excuse: string): string =>
   `This is a known limit, not a bug. ${excuse} The store promises nothing in that case.`;

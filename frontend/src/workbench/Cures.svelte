@@ -1,16 +1,21 @@
 <script lang="ts">
-  /** Buttons that end a wait of the store. One that can lose data says so, and asks again. */
+  /**
+   * Buttons for the suggested fixes (`cures`) of a store that is blocked and waits for the user.
+   *
+   * A fix that can lose data first shows its risk, and needs a second click as confirmation.
+   */
   import type { Run } from "../run/run.svelte";
   import type { Cure } from "../wire";
 
   let { run, cures }: { run: Run; cures: readonly Cure[] } = $props();
+  /** The `line` of the risky fix that waits for confirmation, or null. */
   let asked: string | null = $state(null);
   const risky = $derived(cures.find(({ line }) => line === asked));
 
   function choose({ line, lines, risk }: Cure) {
     asked = risk && asked !== line ? line : null;
     if (asked !== null) return;
-    // A story suggests the same lines, one by one.
+    // A story may suggest the same actions one at a time. Remove those suggestions, since they are no longer needed.
     run.focus.suggestions = run.focus.suggestions.filter((one) => !cures[0]!.lines.includes(one.line));
     void run.act(lines);
   }

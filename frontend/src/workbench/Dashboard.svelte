@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Page of a run on the server: the workbench, or its story. */
+  /** The page of a run. It shows the workbench or the run's story, and keeps the URL in sync with the view. */
   import { onDestroy, type Snippet, untrack } from "svelte";
   import { gradeRoute, type RunRoute } from "../routing/routes";
   import { link, router } from "../routing/router.svelte";
@@ -21,13 +21,13 @@
     story,
   }: {
     route: RunRoute;
-    /** Card of an exercise that uses this run. */
+    /** Renders the instructions of an exercise that uses this run. */
     card?: Snippet<[Run]>;
-    /** The verdict on its current step. */
+    /** The verdict on the current step of that exercise. */
     verdict?: Headline | null;
-    /** Banner above the run. */
+    /** Renders a banner above the run. */
     banner?: Snippet<[Run]>;
-    /** The story, shown instead of the workbench while it is open. */
+    /** Renders the run's story, which replaces the workbench while it is open. */
     story?: Snippet<[Run]>;
   } = $props();
 
@@ -37,7 +37,7 @@
   followBranches(run);
   onDestroy(() => run.close());
 
-  /** Apply the selection and filters of a route. */
+  /** Apply the selection, tab and filters of a route to the run. */
   function show({ name: _, run: __, tick: ___, ...focus }: RunRoute) {
     Object.assign(run.focus, focus);
   }
@@ -56,7 +56,7 @@
   let applied = untrack(() => route);
   $effect(() => {
     const here = run.routeAt(run.playing ? null : run.model.pastTick);
-    // Story and workbench are two pages: the back button leads from one to the other.
+    // Switching between story and workbench adds a history entry, so that the browser's back button switches back.
     untrack(() =>
       (here.story === null) === (applied.story === null) ? router.syncUrl(here) : router.go((applied = here)),
     );

@@ -1,10 +1,18 @@
 <script lang="ts" module>
-  /** The run that was opened last, and the versions that it was asked for with: a save may come in between. */
+  /**
+   * The run that `renew` opened last, and the file versions at the time of that request.
+   *
+   * The new run's page compares them with the current versions, to detect a save that happened in between.
+   */
   let renewed: { readonly run: string; readonly versions: string } | null = null;
 </script>
 
 <script lang="ts">
-  /** Plays a run anew when one of its files is saved, and opens it at the same tick. */
+  /**
+   * Repeats the run when the user saves its node or scenario file, and opens the new run at the same tick.
+   *
+   * It also shows the banners with the node's warnings and current grade.
+   */
   import { onDestroy, untrack } from "svelte";
   import { router } from "../routing/router.svelte";
   import { IS_LOCALHOST, IS_SITE } from "../routing/routes";
@@ -23,7 +31,11 @@
   const files = $derived(run.info && !run.isReplay ? servedFiles.ofRun(run.info) : []);
   const versions = $derived(files.map(({ version }) => version).join());
   const newer = $derived(files.find(({ node }) => node && node !== run.info?.node?.reference));
-  /** On the site, the check of an exercise would have to wait for the grading. */
+  /**
+   * The node whose current grade is shown, if any.
+   *
+   * An exercise on the static site has none, because the exercise's own check would have to wait for the grading.
+   */
   const graded = $derived(
     IS_SITE && nodeOnPage.exercise ? null : files.find(({ node, error }) => node && !error)?.node,
   );
@@ -38,7 +50,7 @@
 
   $effect(() => {
     if (!versions) return;
-    // A mere viewer of a public server would be asked for its token.
+    // Skip visitors of a public server who have no token, because the request would prompt them for one.
     if (seen && seen !== versions && (IS_LOCALHOST || IS_SITE || token())) untrack(() => void renew());
     seen = versions;
   });

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Button that grades the node of a run by the course's scenarios, if any apply to it. */
+  /** A button that grades the run's node with the course's scenarios. It is hidden if the node cannot be graded. */
   import { router } from "../routing/router.svelte";
   import type { Run } from "../run/run.svelte";
 

@@ -1,5 +1,10 @@
 <script lang="ts">
-  /** The most serious headline of the run, what a person's faults have done, and pending injected actions. */
+  /**
+   * The status bar of a run.
+   *
+   * It shows the most important status message (a "headline") and the effects of the faults that the user injected.
+   * Next to them it shows the pending actions, or suggests an action.
+   */
   import { tick, untrack } from "svelte";
   import { followAftermath } from "../faults/followAftermath.svelte";
   import type { Headline } from "../run/headline";
@@ -13,13 +18,13 @@
   import Verdict from "../ui/Verdict.svelte";
   import Cures from "./Cures.svelte";
 
-  /** `verdict`: of an exercise, which is what counts there. */
+  /** `verdict` is the result of the open exercise, or null. It takes priority over the run's own verdict. */
   let { run, verdict }: { run: Run; verdict: Headline | null } = $props();
   let open = $state(false);
 
-  /** The editor or the card of an exercise has the errors of the node in full. */
+  /** Whether the node's editor or an exercise already shows the node's errors in full. */
   const isToldElsewhere = $derived(nodeOnPage.editing !== null || nodeOnPage.exercise !== null);
-  /** What an earlier version did must not look like the answer to the last save. */
+  /** The files that failed to load. Without a warning, this older run would look like the result of the last save. */
   const outdated = $derived(isToldElsewhere ? servedFiles.ofRun(run.info!).filter(({ error }) => error) : []);
   const lines = $derived([
     ...outdated.map(({ file }): Headline => ({
@@ -29,11 +34,15 @@
     ...withVerdict(verdict, run.status),
   ]);
   const aftermath = $derived.by(followAftermath(untrack(() => run)));
-  /** Where both tell of one failed check, the sentence that has the cause is the headline. The final verdict stays. */
+  /**
+   * Whether the first headline and the summary of the injected faults are about the same failed check.
+   *
+   * The summary then replaces the headline, because it also names the cause. A final verdict is never replaced.
+   */
   const isCause = $derived(aftermath?.why !== undefined && aftermath.why === lines[0]!.why && !run.hasEnded);
   const isPassed = $derived(lines[0]!.tone === "good" && (verdict !== null || run.hasPassed));
   const suggestion = $derived(run.focus.suggestions[0]);
-  // A wait of the store outranks a suggestion; a write that is only on a disk does not.
+  // Fixes for a blocked store take priority over a suggestion. Fixes for a write that exists only on a disk do not.
   const cures = $derived(lines.find((one) => one.cures && !(suggestion && one.covers?.includes("durability")))?.cures);
   const VERDICTS = { good: "passed", doubtful: "pending", plain: "pending", bad: "failed" } as const;
   const WORDS = { good: "well", doubtful: "attention", plain: "note", bad: "problem" };
@@ -44,10 +53,10 @@
     document.querySelector<HTMLElement>("[data-suggestion]")?.focus();
   }
 
-  /** Whether there is an explanation; other headlines only lead to their tick. */
+  /** Whether a headline has a "Why?" explanation. Other headlines can only link to their tick, key or peer. */
   const explains = ({ why }: Headline): boolean => why !== undefined && run.canAnswer("why", why);
 
-  /** Open the explanation of a headline, else its tick and key. */
+  /** Open the explanation of a headline. If it has none, go to its peer, key and tick. */
   function show(one: Headline) {
     const { why, tick, key, peer, covers } = one;
     open = false;
@@ -183,7 +192,7 @@
     line-height: 1.2;
     overflow-wrap: anywhere;
   }
-  /* Four lines at most, but every part of an error is needed to mend the code. */
+  /* Limit the text to four lines. Errors are shown in full, because the user needs all of the text to fix the code. */
   @media (min-width: 761px) {
     .text:not(.error, li *) {
       display: -webkit-box;
@@ -219,7 +228,7 @@
       flex-wrap: wrap;
       padding: 0.375rem 0.5rem;
     }
-    /* Of one height whatever it says, or the buttons below would move under the finger. */
+    /* Keep the height the same for any text, so that the buttons below do not move while the user taps them. */
     .first {
       display: grid;
       flex-basis: 100%;

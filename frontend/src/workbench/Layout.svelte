@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Layout of the workbench: the view in the middle, the parts on both sides, the timeline below. */
+  /** The layout of a run's page: the main view in the middle, small panels on both sides, and the timeline below. */
   import { type Snippet, untrack } from "svelte";
   import ActiveFaults from "../faults/ActiveFaults.svelte";
   import FaultBar from "../faults/FaultBar.svelte";
@@ -30,24 +30,24 @@
     source,
   }: {
     run: Run;
-    /** Banners above everything. */
+    /** Renders the banners below the page header. */
     top: Snippet;
-    /** Card in place of the left column, on narrow screens above everything. */
+    /** Renders an exercise's instructions. They replace the left column, or come first on a phone. */
     card?: Snippet<[Run]> | undefined;
-    /** What the card makes of the run; it comes before the run's own verdict. */
+    /** The exercise's verdict on the run. It takes priority over the run's own verdict. */
     verdict?: Headline | null;
-    /** What the run is made of: its scenario or log. */
+    /** Renders the panel with the run's input: its scenario, or the log that it replays. */
     source: Snippet;
   } = $props();
 
   const ready = $derived(run.shown !== null && run.info !== null);
-  /** What takes the place of a column. */
+  /** The open side panel, which replaces a column, or null if none is open. */
   const panel = $derived.by(() => {
     if (!ready) return null;
     if (run.focus.why !== null && run.canAnswer("why", run.focus.why)) return "why";
     return run.focus.panel === "scenario" || (run.focus.panel === "faults" && run.isSimulated) ? run.focus.panel : null;
   });
-  /** An explanation takes the whole page, unless a diagram is open that shows its steps in another way. */
+  /** Whether a "Why?" explanation fills the page. It does not if a table or a diagram other than the ring is open. */
   const isStage = $derived(
     panel === "why" && (viewIn(run).name === "ring" || !!viewIn(run).isPart) && !run.focus.table,
   );
@@ -110,7 +110,7 @@
               <Grade {run} compact />
             </Part>
             <Part {run} name="guarantees"><Grade {run} compact /></Part>
-            <!-- Events and Output both want height, so they are in different columns. -->
+            <!-- Events and Output both need a lot of height, so they go in different columns. -->
             {@render (run.has.lists ? events : output)()}
           {/if}
         </div>
@@ -141,7 +141,10 @@
 </div>
 
 <style>
-  /* First two columns: the view, and one that scrolls through all parts. On the static site an editor may take half of the window. */
+  /*
+   * The default layout has two columns: the main view, and a scrolling column with all panels. The breakpoints use the
+   * width of this container, because on the static site an editor may take half of the window.
+   */
   .page {
     display: grid;
     grid-template: auto minmax(0, 1fr) auto / minmax(0, 1fr);
@@ -195,7 +198,7 @@
     height: 17rem;
   }
   @media (min-width: 761px) {
-    /* Events takes the room that the other parts leave. */
+    /* The Events panel fills the space that the other panels leave. */
     .page .desk .sides .side > :global([data-part="events"].open) {
       flex: 1 1 14rem;
       min-height: 7.5rem;
@@ -213,7 +216,8 @@
   .bottom {
     display: grid;
     grid-template-columns: minmax(0, 1fr);
-    min-height: 6.0625rem; /* of four lanes, so that the ring stays where it is when a fault adds one */
+    /* Reserve the height of four lanes, so that the ring does not move when a fault adds a lane. */
+    min-height: 6.0625rem;
   }
   .blank {
     width: min(60vh, 80%);
@@ -223,7 +227,7 @@
     border-radius: 50%;
   }
 
-  /* Beside a card, a low window has no room for parts below the ring: they begin at its lower edge. */
+  /* With an exercise in a short window, the panels do not fit below the ring, so the user scrolls to them. */
   @media (min-width: 761px) and (max-height: 56rem) {
     @container page (width < 68rem) {
       .desk.guided {
@@ -242,7 +246,7 @@
     }
   }
   @container page (width < 68rem) {
-    /* Ring and cells stand side by side, also next to an editor. */
+    /* Leave enough width to show the ring and the table of cells side by side, even next to an editor. */
     .desk:not(.guided, .asking):has(:global([data-cells])) {
       grid-template-columns: minmax(0, 1fr) clamp(16.5rem, 100% - 38rem, 20rem);
     }
@@ -251,7 +255,7 @@
     }
   }
 
-  /* The parts share the height of their one column, so that each is in sight. */
+  /* The panels share the height of their column, so that all of them are visible. */
   @media (min-width: 761px) {
     @container page (width < 68rem) {
       .desk:not(.guided) .side > :global(.open) {
@@ -265,7 +269,7 @@
     }
   }
 
-  /* Three columns: everything is in sight. */
+  /* A wide page has three columns, so that all panels are visible. */
   @container page (min-width: 68rem) {
     .desk,
     .desk.guided {
@@ -290,7 +294,7 @@
     .desk:not(.guided) .side {
       display: flex;
       flex-direction: column;
-      margin-top: -1px; /* the line above the first part is that of the headline */
+      margin-top: -1px; /* The first panel's top border overlaps the status bar's bottom border. */
       overflow: hidden auto;
     }
     .desk:not(.guided) .right {
@@ -306,7 +310,7 @@
       max-height: none;
     }
     .desk:not(.guided) .side > :global([data-part="grade"].open) {
-      min-height: 8.5rem; /* down to the line about the guarantees */
+      min-height: 8.5rem; /* This is enough to show the line about the guarantees. */
     }
     .desk:not(.guided) .side > :global([data-part="output"].open) {
       flex: 1 1 0;
@@ -324,7 +328,7 @@
       min-height: 6rem;
       overflow: auto;
     }
-    /* What was to be shown is in sight; the other parts follow below. */
+    /* A peer that was opened for inspection comes first, at full height. The other panels follow below. */
     .desk:not(.guided) .selected.inspected {
       flex: none;
       order: -3;
@@ -342,7 +346,7 @@
     border: 0;
   }
 
-  /* A phone: one column, and the page scrolls. */
+  /* On a phone there is one column, and the whole page scrolls. */
   @media (max-width: 760px) {
     .page {
       display: block;
@@ -363,7 +367,7 @@
     .asking .sides {
       display: flex;
     }
-    /* A list that scrolls by itself would swallow the swipe that is meant for the page. */
+    /* A scrollable list would capture the swipe that is meant to scroll the page. */
     .side :global(.body) {
       overflow: hidden;
     }
@@ -377,7 +381,7 @@
       min-height: 6.5rem;
     }
   }
-  /* Landscape phone, or 200 % zoom: only the buttons are sticky. */
+  /* On a phone in landscape mode or at 200% zoom, only the timeline's buttons stay on screen. */
   @media (max-width: 760px) and (max-height: 32rem) {
     .bottom {
       bottom: calc(3rem - var(--below));

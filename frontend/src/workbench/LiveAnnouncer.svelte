@@ -1,13 +1,14 @@
 <script lang="ts">
-  /** Announces the cursor's moves and new marks to screen readers. */
+  /** Announces moves of the time cursor and new timeline events to screen readers. */
   import type { Run } from "../run/run.svelte";
   import { announce } from "../run/phrasing";
 
   let { run }: { run: Run } = $props();
   const INTERVAL = 1_200;
   let announced = $state("");
-  let lastTick: number | null | undefined; // last announced tick; null: live
-  let seen = -1; // number of marks handled; those before the page opened are skipped
+  // The last announced tick. Null means the live tick, and undefined means that the run has not loaded yet.
+  let lastTick: number | null | undefined;
+  let seen = -1; // The number of timeline marks already handled. Marks from before the page opened are not announced.
 
   function cursorMove(): string {
     if (run.playing) return "";

@@ -3,14 +3,14 @@
 </script>
 
 <script lang="ts">
-  /** The points of a node in the course's scenarios, the one thing to mend next, and a way to see it. */
+  /** A banner with a node's points in the course's scenarios, the next problem to fix, and a link to that problem. */
   import { link, router } from "../routing/router.svelte";
   import { runRoute, snapshotAfter } from "../routing/routes";
   import { ApiError, startRun, stepRun } from "../run/api";
   import { standings, sumOf } from "../run/standings.svelte";
   import { showToast } from "../ui/toasts.svelte";
 
-  /** `node`: its reference. `withPoints`: false where the page has them anyway. */
+  /** `node` is the node's reference, as in a `NODE:` line. Turn off `withPoints` if the page already shows them. */
   let { node, withPoints = true }: { node: string; withPoints?: boolean } = $props();
 
   const CAVEATS: Record<string, string> = { build: ", but only here", stop: ", until it is stopped" };
@@ -25,6 +25,7 @@
 
   $effect(() => standings.follow(node));
 
+  /** Start the scenario that shows the next problem, and open the run at the tick and peer of that problem. */
   async function show() {
     const { name, text } = standing!.scenarios.find((one) => one.name === standing!.scenario)!;
     const { tick, peer } = next!;

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Banners on a served file that does not load, and on a node that is not deterministic. */
+  /** Warning banners for a file that fails to load, for C++ build problems, and for a nondeterministic node. */
   import { canLookInto } from "../cpp/looks";
   import Review from "../cpp/Review.svelte";
   import { ApiError, readDeterminism } from "../run/api";

@@ -1,5 +1,7 @@
 <script lang="ts">
-  /** Shown for a run that is played by older rules than today's, with a comparison of both. */
+  /**
+   * A button for a run that uses an older version of the simulation rules. It compares the run with the newest rules.
+   */
   import { withSetting } from "../run/confSettings";
   import { router } from "../routing/router.svelte";
   import { scenarioLoader } from "../run/scenarioLoader.svelte";

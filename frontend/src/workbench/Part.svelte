@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** A part beside the ring: its title, a few words on its state, and a button that enlarges it into the middle. */
+  /** A small panel next to the ring, with a title, a short summary, and a button that makes it the main view. */
   import type { Snippet } from "svelte";
   import type { Run } from "../run/run.svelte";
   import Icon from "../ui/Icon.svelte";
@@ -12,7 +12,7 @@
     children,
   }: {
     run: Run;
-    /** Of its view. */
+    /** The name of the view that this panel shows. If the run has no such view, nothing is rendered. */
     name: string;
     summary?: string;
     children: Snippet;

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Header of a run: its scenario, whose code the peers run, its state and points. */
+  /** The header of a run's page. It shows the scenario, the code that the peers run, the run's state and its points. */
   import FindFailure from "../hunt/FindFailure.svelte";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import type { Run } from "../run/run.svelte";
@@ -17,7 +17,7 @@
   let { run }: { run: Run } = $props();
   const info = $derived(run.info);
   const score = $derived(scoreOf(run.lastGrade));
-  /** The score is that of a later tick than the page shows. */
+  /** Whether the score includes checks that are still undecided at the tick on screen. */
   const isAhead = $derived(run.inPast && !run.isReplay && Boolean(scoreOf(run.grade)?.open));
   const saved = $derived(run.source.offline);
   const isOwn = $derived(servedFiles.isOwn(info));
@@ -27,7 +27,7 @@
     return info?.store === "SOUND" ? "built-in store" : `built-in store with bug ${info?.store}`;
   });
   const isOpen = $derived(run.focus.panel === "scenario");
-  /** CSS class and label of the state. */
+  /** The CSS class and the label for the state of the run or its connection. */
   const [state, word] = $derived.by(() => {
     if (saved) return ["saved", "saved"];
     if (run.model.link === "live") return [info?.state ?? "", run.isReplay ? "replay" : (info?.state ?? "")];
@@ -41,7 +41,7 @@
 </script>
 
 {#snippet ownTools(room: "wide" | "narrow")}
-  <!-- The editor and the panel of the scenario have them, too. -->
+  <!-- These buttons are hidden while the node's editor or the scenario panel is open, since those have them too. -->
   {#if info && isOwn && !isOpen && !nodeOnPage.editing}<div class="own {room}">
       <GradeNode {run} /><FindFailure name={info.name} text={info.scenario} />
     </div>{/if}
@@ -65,7 +65,7 @@
         </span>
       </div>
       {#if !(state === "finished" && run.inPast && !run.isReplay)}<span class="pill small {state}">{word}</span>{/if}
-      <!-- At the end, headline and grade have the score. -->
+      <!-- The score is normally hidden here, because the status bar and the grade panel show it. -->
       {#if score && !score.open && (isAhead || run.keptGrade || run.focus.why !== null || run.focus.story !== null)}
         <button
           class="score"
@@ -130,7 +130,7 @@
   .own > :global(button) {
     padding: 0.25rem 0.5rem;
   }
-  /* Only the buttons are hidden: an open dialog would vanish with its parent, and still block the page. */
+  /* Hide only the buttons. Hiding their parent would also hide an open dialog, which would still block the page. */
   @container page (width > 68rem) {
     .below:not(:has(:global(dialog))),
     .narrow > :global(button) {
@@ -194,7 +194,7 @@
       padding: 0;
       border: 0;
     }
-    /* The panel of the scenario loads files, too. */
+    /* The scenario panel also has a button to load files. */
     .load,
     .seed {
       display: none;

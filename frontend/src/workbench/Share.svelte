@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Dialog with links to the current tick, and files of the run. */
+  /** The Share button and its dialog, which offers links to the current tick and downloads of the run's files. */
   import { MAX_LINK_LENGTH, encodeLink } from "../routing/shareLink";
   import { IS_LOCALHOST, IS_SITE, lastTickOf, type RunRoute, formatUrl, serverUrl } from "../routing/routes";
   import { fileOf } from "../run/api";
@@ -11,10 +11,10 @@
   import type { RunInfo } from "../wire";
 
   let { run }: { run: Run } = $props();
-  /** The route when the dialog was opened; the run may advance behind it. */
+  /** The route at the time the dialog was opened, or null while it is closed. The run may advance in the meantime. */
   let route: RunRoute | null = $state.raw(null);
 
-  /** Ticks exported for ShiViz, which needs minutes for the ten thousands of lines of a whole run. */
+  /** The number of ticks exported for ShiViz. It would need minutes to load the log of a whole run. */
   const SHIVIZ_TICKS = 20;
   const FILES = [
     ["run.conf", "the scenario, with its seed and injected actions"],
@@ -30,6 +30,7 @@
   const USUAL = ["run.conf", "run.html", "dbg.log"];
   const files = $derived(run.isReplay ? FILES.filter(([name]) => name === "dbg.log") : FILES);
 
+  /** Return a link that contains the run's inputs, so that it works on other servers. Null if there is no scenario. */
   async function linkTo({ name, conf, run_id }: RunInfo, here: RunRoute): Promise<string | null> {
     if (!conf) return null;
     const [view, code] = [serverUrl(here).split("?")[1] ?? "", run.node && (await nodeOnPage.codeFor(conf))];

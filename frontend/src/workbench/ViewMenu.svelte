@@ -1,5 +1,10 @@
 <script lang="ts">
-  /** The menu of a view: a search and local views for the ring, its table, the order of its peers, and images of it. */
+  /**
+   * The options menu of the main view.
+   *
+   * It can switch to a table, change the order of the peers, and save images. For the ring, it also has a search field
+   * and can show one peer's local view.
+   */
   import type { Run } from "../run/run.svelte";
   import Menu from "../ui/Menu.svelte";
   import { showToast } from "../ui/toasts.svelte";

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The views of a run as tabs. */
+  /** The main view of a run, with the tabs that choose it. */
   import type { Snippet } from "svelte";
   import { lastTickOf } from "../routing/routes";
   import type { Run } from "../run/run.svelte";
@@ -7,7 +7,7 @@
   import { viewIn, VIEWS, viewsOf } from "../views";
   import ViewMenu from "./ViewMenu.svelte";
 
-  /** `children`: controls before the tabs. */
+  /** `children` renders controls to the left of the tabs. */
   let { run, children }: { run: Run; children?: Snippet } = $props();
   const view = $derived(viewIn(run));
   const tabs = $derived(
@@ -16,10 +16,14 @@
       .map(({ name, title }) => [name, title] as const),
   );
 
-  /** Milliseconds after which a snapshot counts as late. A user's node is played from the start for each. */
+  /**
+   * How long a snapshot may take to load before a notice appears.
+   *
+   * Loading can be slow, because a user's node is run again from the start for each snapshot.
+   */
   const PATIENCE = 500;
   let isLate = $state(false);
-  /** The snapshot that is still shown, while the cursor is elsewhere. */
+  /** The number of the old snapshot that is shown while the cursor's snapshot loads, or null if none is loading. */
   const outdated = $derived(run.shown!.tick === run.cursor ? null : run.shown!.tick);
   $effect(() => {
     isLate = false;

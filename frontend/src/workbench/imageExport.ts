@@ -42,10 +42,10 @@ export interface ImageDetails {
 export const imageName = ({ run, seed, tick, view }: ImageDetails): string =>
   `ringscope-${run.replace(/[^\p{L}\p{M}\p{N}_-]+/gu, "-")}-seed${seed}-tick${tick}-${view}`;
 
-/** Margin around the image, and height of the caption's line, in pixels. */
+/** The margin around the image and the height of the caption, in pixels. */
 const [MARGIN, LINE] = [16, 20];
 
-/** Return an image of all drawings in `view`, with the caption below. Throws if there are none. */
+/** Combine all SVG and canvas elements in `view` into one image with a caption. Throws if none is visible. */
 function viewToSvg(view: Element, caption: string): SVGSVGElement {
   const frame = view.getBoundingClientRect();
   const image = document.createElementNS(SVG, "svg");
@@ -54,7 +54,7 @@ function viewToSvg(view: Element, caption: string): SVGSVGElement {
   image.setAttribute("height", String(height));
   image.setAttribute("viewBox", `${-MARGIN} ${-MARGIN} ${width} ${height}`);
   image.append(backgroundRect(view), captionOf(view, caption, height - 2 * MARGIN));
-  // Skip icons inside of drawings and open menus.
+  // Skip the icons that are nested in another drawing or in an open menu.
   for (const drawing of view.querySelectorAll<SVGSVGElement | HTMLCanvasElement>("canvas, svg")) {
     if (drawing.parentElement?.closest("svg, [role=dialog]")) continue;
     const box = drawing.getBoundingClientRect();
@@ -80,7 +80,7 @@ function captionOf(view: Element, caption: string, y: number): SVGTextElement {
   return text;
 }
 
-/** Text beside a drawing. */
+/** Convert an HTML label to SVG text at the same position. `frame` is the bounding box of the exported view. */
 function svgTextOf(element: Element, frame: DOMRect): SVGTextElement {
   const [box, style] = [element.getBoundingClientRect(), getComputedStyle(element)];
   const right = style.textAlign === "right" || style.textAlign === "end";
@@ -111,7 +111,7 @@ function backgroundRect(view: Element): SVGRectElement {
   return rect;
 }
 
-/** Background colour behind an element. */
+/** Return the first non-transparent background colour of the element or its ancestors, or else white. */
 function backgroundOf(view: Element): string {
   for (let at: Element | null = view; at; at = at.parentElement) {
     const colour = getComputedStyle(at).backgroundColor;
@@ -128,7 +128,7 @@ function imageOf(canvas: HTMLCanvasElement): SVGImageElement {
   return image;
 }
 
-/** Copy of a drawing with its computed styles inlined. */
+/** Return a copy of the drawing with its computed styles inlined. */
 function copyOf(drawing: SVGSVGElement): SVGElement {
   const copy = drawing.cloneNode(true) as SVGSVGElement;
   inlineStyles(drawing, copy);
@@ -168,7 +168,7 @@ async function pngOf(svg: SVGSVGElement, scale = 2): Promise<Blob> {
   );
 }
 
-/** Download the drawings in `view` as a file. */
+/** Download the drawings in `view` as one image, with `caption` below. `name` is the file name without extension. */
 export async function saveImage(view: Element, form: "svg" | "png", name: string, caption: string): Promise<void> {
   const image = viewToSvg(view, caption);
   const file = form === "svg" ? new Blob([serializeSvg(image)], { type: "image/svg+xml" }) : await pngOf(image);

@@ -1,4 +1,4 @@
-/** Keyboard shortcuts of runs. */
+/** Keyboard shortcuts and click handling for the pages that show runs. */
 import { inField, isTyping } from "../ui/keyboard";
 import { showToast } from "../ui/toasts.svelte";
 import type { Cursor } from "../run/cursor.svelte";
@@ -7,19 +7,20 @@ import { isUp } from "../run/peers";
 import type { Run } from "../run/run.svelte";
 import { viewsOf } from "../views";
 
-/** Keys whose repetition is ignored. */
+/** Keys that act only once while they are held down. */
 const NO_REPEAT = ["f", " ", ".", "b", "B"];
 
 type Shortcuts = Record<string, () => void>;
 
-/** The button that has the focus only because it was clicked. Space is not meant to press it again. */
+/** The button that was last clicked with the pointer. Space should play or pause the run, not press it again. */
 let clicked: Element | null = null;
 
+/** Remember which button was clicked, so that `handleRunKey` can stop the space key from pressing it again. */
 export function noteClick({ target }: PointerEvent): void {
   clicked = target instanceof Element ? target.closest("button") : null;
 }
 
-/** Handle the shortcuts of the workbench. */
+/** Handle a key press on a run's page. The shortcuts move the cursor, switch views, crash a peer, undo, and more. */
 export function handleRunKey(run: Run, event: KeyboardEvent): void {
   if (event.key === "Tab") clicked = null;
   if (event.key === " " && event.target === clicked && !clicked?.closest("dialog")) (clicked as HTMLElement).blur();
@@ -52,7 +53,7 @@ async function crash(run: Run, peer: number): Promise<void> {
   else showToast(`Peer ${peer} is not running at tick ${run.tick}.`, "Not done", "bad");
 }
 
-/** Handle the shortcuts that move a cursor. */
+/** Handle a key press if it is a shortcut that moves the time cursor, zooms the timeline, or plays or pauses. */
 export const handleTimeKey = (cursor: Cursor, event: KeyboardEvent): void =>
   runShortcut(event, timeKeys(cursor, event));
 
@@ -74,7 +75,7 @@ function timeKeys(cursor: Cursor, event: KeyboardEvent): Shortcuts {
   };
 }
 
-/** Run the action of a key, unless a field or an open dialog handles it. */
+/** Run the shortcut for the pressed key, unless the user is typing in a field or a dialog is open. */
 function runShortcut(event: KeyboardEvent, shortcuts: Shortcuts): void {
   if (isTyping(event) || document.querySelector("dialog[open]")) return;
   const action = shortcuts[event.key];

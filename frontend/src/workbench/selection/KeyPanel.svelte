@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The selected key: value, replica set, copies and recent operations. */
+  /** Details of the selected key: its value, its replicas, the state of each copy, and its recent operations. */
   import { crashedReplicas } from "../../run/peers";
   import type { Run } from "../../run/run.svelte";
   import { describeAbsence, describeKey, joinWords, outcomeText } from "../../run/phrasing";
@@ -19,7 +19,7 @@
   const otherHolders = $derived(
     key ? [...key.holders, ...key.stale].filter((peer) => !key.replicas.includes(peer)) : [],
   );
-  /** The selected operation, if its coordinator took other peers for the replicas. */
+  /** The selected operation, if its coordinator sent it to a peer that is not an actual replica of the key. */
   const misled = $derived(
     key && isKnown && run.operation?.replicas.some((peer) => !key.replicas.includes(peer)) ? run.operation : null,
   );

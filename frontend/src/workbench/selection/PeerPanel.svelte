@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The selected peer: actual state, actions, and its local view. */
+  /** Details of the selected peer: its actual state, buttons to inject faults, its variables and its member list. */
   import DebugHere from "../../cpp/DebugHere.svelte";
   import { atTurn, canLookInto } from "../../cpp/looks";
   import Variables from "../../cpp/Variables.svelte";
@@ -13,7 +13,7 @@
 
   let { run, peer, hasActions }: { run: Run; peer: number; hasActions: boolean } = $props();
 
-  /** Maximum number of members shown; in larger clusters, trusted ones are omitted. */
+  /** The maximum number of members listed. In a larger cluster, the members that the peer trusts are left out. */
   const MAX_MEMBERS = 40;
   const TONES: Readonly<Record<string, string>> = { alive: "good", suspected: "doubtful", crashed: "bad" };
 
@@ -21,7 +21,7 @@
   const limits = $derived(run.info!);
   const view = $derived(shown.peers[peer - 1] ?? null);
   const status = $derived(view ? actualAppearance(view, shown.peers, limits).status : "");
-  /** Snapshots of large clusters do not contain local views. */
+  /** Whether the peer's member list is available. Snapshots of large clusters do not contain member lists. */
   const hasLocalView = $derived(run.has.lists && view !== null && isUp(view) && blockOf(shown) === 1);
   const members = $derived.by(() => {
     if (!hasLocalView || shown.ages === null) return [];
@@ -32,7 +32,7 @@
   });
   const attributes = $derived(Object.entries(shown.attributes[peer - 1] ?? {}));
   const { timers = [], lists = [] } = $derived(shown.looks[peer - 1] ?? {});
-  /** The exception that it is down for. */
+  /** The timeline mark of the exception that crashed this peer, if there is one. */
   const error = $derived(
     view?.state === "failed" &&
       run.marks.find((mark) => mark.lane === "error" && mark.peer === peer && mark.tick === view.since),

@@ -1,11 +1,11 @@
 <script lang="ts">
-  /** The card of the selected peer or key. */
+  /** Shows the details of the selected peer or key, with a button that clears the selection. */
   import type { Run } from "../../run/run.svelte";
   import Icon from "../../ui/Icon.svelte";
   import KeyPanel from "./KeyPanel.svelte";
   import PeerPanel from "./PeerPanel.svelte";
 
-  /** `hasActions`: no ring is in sight that has them at the peer. */
+  /** `hasActions` shows a peer's fault buttons here. Turn it off while the ring shows them next to the peer. */
   let { run, hasActions = true }: { run: Run; hasActions?: boolean } = $props();
 </script>
 

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Facts about a replay, and what its log does not contain. */
+  /** The side panel of a replayed log. It shows the size of the run, and lists the information that the log lacks. */
   import { lastTickOf, START } from "../../routing/routes";
   import { link } from "../../routing/router.svelte";
   import { readOnlyReason } from "../../run/peerActions";

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** The scenario of a run: its text, its settings, the way to an experiment, and a form to start another run. */
+  /** The scenario panel of a run: an editor, the main settings, a link to experiments, and a form for a new run. */
   import { onMount, untrack } from "svelte";
   import type { Draft } from "../../editor/draft.svelte";
   import ScenarioEditor from "../../editor/ScenarioEditor.svelte";
@@ -19,7 +19,7 @@
 
   let { run, draft }: { run: Run; draft: Draft } = $props();
 
-  /** Option for the run's own scenario, which may not be in the list. */
+  /** The value of the drop-down option for this run's scenario, used if the server does not list that scenario. */
   const THIS_RUN = "";
   let list: readonly ScenarioInfo[] = $state.raw([]);
   let chosen = $state(THIS_RUN);
@@ -30,7 +30,7 @@
   const listed = $derived(list.find(({ name, text }) => name === info.name && text === info.scenario));
   const current = $derived(list.find((scenario) => scenario.name === chosen));
 
-  /** The chosen scenario leaves open whose code the peers run. */
+  /** Whether the user can choose between this run's node and the built-in store, as the scenario names no node. */
   const hasChoice = $derived(run.node !== null && current !== undefined && !namesNode(current.text));
 
   onMount(async () => {

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Tree of the run's branches along the time axis. */
+  /** Draws the run's branches as a tree along the time axis. The user can open, rename, delete and compare them. */
   import { tick } from "svelte";
   import { runRoute, START, formatUrl } from "../../routing/routes";
   import { follow, router } from "../../routing/router.svelte";
@@ -13,7 +13,7 @@
 
   let { run, axis }: { run: Run; axis: TimeAxis } = $props();
 
-  /** Milliseconds between updates while another branch is running. */
+  /** The time between updates of the tree while another branch is running. */
   const POLL_INTERVAL = 4_000;
   let renaming: string | null = $state(null);
   let shown = $state(
@@ -58,7 +58,7 @@
     does[event.key]!();
   }
 
-  /** Keys in the field of a new name: Enter saves, Escape cancels. */
+  /** Handle a key press in the rename field. Enter saves the name, and Escape cancels. */
   function nameKey(event: KeyboardEvent & { currentTarget: HTMLInputElement }, row: BranchRow) {
     if (event.key !== "Enter" && event.key !== "Escape") return;
     event.preventDefault();
@@ -67,6 +67,7 @@
     void tick().then(() => list?.querySelector<HTMLElement>(`[data-branch="${row.run.id}"]`)?.focus());
   }
 
+  /** Return the result of `work`. If it throws an API error, show a toast and return undefined. */
   async function attempt<T>(work: () => Promise<T>): Promise<T | undefined> {
     try {
       return await work();
@@ -84,7 +85,7 @@
     await run.loadFamily();
   }
 
-  /** The branches that are being deleted, or have been. A second click on their button does nothing. */
+  /** The ids of the branches whose deletion has started, so that a second click does not delete them again. */
   const deleting = new Set<string>();
 
   async function remove(row: BranchRow) {

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Lanes with marks along the time axis, and a cursor that can be dragged. */
+  /** Draws the timeline's rows ("lanes") with a mark for each event, and a time cursor that the user can drag. */
   import { untrack } from "svelte";
   import { lastTickOf } from "../../routing/routes";
   import type { Cursor } from "../../run/cursor.svelte";
@@ -17,7 +17,7 @@
   }: {
     lanes: readonly LaneView[];
     time: Cursor;
-    /** First tick of a highlighted range, which lasts to the end; null: none. */
+    /** The ticks from this one to the latest are highlighted. Null highlights nothing. */
     since?: number | null;
     axis: TimeAxis;
   } = $props();
@@ -40,7 +40,7 @@
   const hovered = $derived(
     hover === null ? [] : marksNear(lanes, hover, Math.max(1, axis.tickAt(axis.shareOf(hover) + 5 / inner) - hover)),
   );
-  /** Round ticks, as many as there is room for. */
+  /** The ticks that get a label on the axis. The roundest numbers come first, and others fill the remaining gaps. */
   const numbers = $derived.by(() => {
     const apart = 70;
     const quiet = axis.quiet.reduce((sum, [from, to]) => sum + to - from, 0);
@@ -63,7 +63,8 @@
   });
 
   function down(event: PointerEvent) {
-    dragging = event.isPrimary && !event.button; // a second finger zooms
+    // Only the main button or the first finger drags. A second finger zooms.
+    dragging = event.isPrimary && !event.button;
     if (!dragging) return;
     (event.currentTarget as Element).setPointerCapture(event.pointerId);
     if (event.pointerType !== "touch") time.goToMark(tickAt(event));

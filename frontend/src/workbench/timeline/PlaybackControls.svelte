@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Buttons that move the cursor, and the current tick. */
+  /** The play, pause and step buttons of a timeline, followed by the current tick. */
   import type { Snippet } from "svelte";
   import type { Cursor } from "../../run/cursor.svelte";
   import Icon, { type IconName } from "../../ui/Icon.svelte";
@@ -17,11 +17,16 @@
     playing?: boolean;
     /** Label of the play button. */
     play?: string;
-    /** Name of the marks that the outer buttons jump to; without it one leads to the end. */
+    /**
+     * What the "previous" and "next" buttons jump to, such as "difference". If omitted, a "skip to the end" button
+     * replaces them.
+     */
     mark?: string;
-    /** Milliseconds of a tick on the clocks of an ordinary program, whose time is then shown in seconds. */
+    /**
+     * Milliseconds per tick, if the peers are ordinary programs with clocks. The time is then also shown in seconds.
+     */
     tickMs?: number | null;
-    /** The play button does nothing for a moment. */
+    /** Marks the play button as disabled, for the moment after the run has paused by itself. */
     isLocked?: boolean;
     children?: Snippet;
   } = $props();

@@ -1,5 +1,7 @@
 <script lang="ts">
-  /** The timeline of a run: playback controls, branches and lanes. */
+  /**
+   * The timeline at the bottom of a run's page: the playback controls, the tree of branches, and the rows of events.
+   */
   import { type LossBand, lossBands, lostPoints, MARK_KINDS, type MarkKind } from "../../run/history";
   import { hasFailed } from "../../run/operations";
   import { checksOf } from "../../run/results";
@@ -16,7 +18,7 @@
 
   let { run }: { run: Run } = $props();
 
-  /** Ticks in which operations failed, each as the course's test expects. */
+  /** The ticks in which operations failed, and the course's test expected every one of those failures. */
   const expectedTicks = $derived.by(() => {
     const failed = run.allOperations.filter(hasFailed);
     const ticks = new Set(failed.map(({ ended }) => ended));
@@ -37,7 +39,7 @@
     lane(run.marks.some(({ lane }) => lane === "role") ? "Roles" : "Said", ["role", "said"]),
     lane("Operations", ["operation", "unserved"]),
   ]);
-  // Separate, because losses change with every tick and marks do not.
+  // This lane is derived separately, because message losses change in every tick and the other marks do not.
   const network = $derived(
     lane("Network", ["network"], lossBands(run.model.series.start, run.model.series.sent, run.model.series.lost)),
   );
@@ -52,7 +54,7 @@
   const lanes = $derived(
     [...markLanes, network, violations].filter(({ marks, bands }, i) => i === 0 || marks.length + bands.length),
   );
-  /** Without a known schedule, all that is to come may be eventful. */
+  /** The last tick at which a check or fault is scheduled. If no check is scheduled, it is the run's last tick. */
   const due = $derived.by(() => {
     const known = checksOf(run.lastGrade).flatMap(({ tick }) => (tick !== null && tick < run.ticks - 1 ? tick : []));
     return known.length ? Math.max(...known, ...run.info!.faults.map(({ tick }) => tick)) : run.ticks - 1;
@@ -70,9 +72,9 @@
     return MARK_KINDS.filter(([kind]) => exists[kind] ?? true);
   });
 
-  /** A speed that is not in the list, set through REST. */
+  /** The run's speed if it is not one of the menu's choices, which the REST API allows. Otherwise null. */
   const customSpeed = $derived(run.speeds.some(([speed]) => speed === run.speed) ? null : run.speed);
-  /** The run may have further ticks. */
+  /** Whether the server may still compute more ticks of this run. */
   const isUnfinished = $derived(run.isSimulated && run.info!.state !== "finished");
 </script>
 
@@ -181,7 +183,7 @@
       padding-inline: 0.5rem;
     }
   }
-  /* The timeline sticks to the bottom of a phone and grows upwards, so the buttons are last. */
+  /* On a phone the timeline sticks to the bottom and grows upwards. The buttons come last so that they do not move. */
   @media (max-width: 760px) and (min-height: 32.01rem) {
     .controls {
       display: flex;

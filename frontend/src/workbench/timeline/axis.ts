@@ -1,23 +1,29 @@
-/** The time axis of the timeline, which gives its room to the ticks in which something happens. */
+/** A non-linear time axis. Long ranges without events are compressed, which leaves more width for the events. */
 
-/** Ticks before and after a mark that get full room. */
+/** How many ticks before and after an event are drawn at full width. */
 const [BEFORE, AFTER] = [8, 16];
-/** The room of a quiet tick, as a share of a busy one. */
+/** The width of a compressed tick, as a fraction of the full width. */
 const QUIET = 0.12;
-/** A shorter quiet stretch is not worth a break in the scale. */
+/** A range without events is compressed only if it has at least this many ticks. */
 const MIN_QUIET = 30;
 
 export type Stretch = readonly [from: number, to: number];
 
 export interface TimeAxis {
-  /** The stretches that are drawn shortened. */
+  /** The ranges of ticks that are compressed, in ascending order. */
   readonly quiet: readonly Stretch[];
-  /** Return the place of a tick, from 0 to 1 if it is visible, and the tick at a place. */
+  /** Return the position of a tick: 0 at the left edge and 1 at the right edge. Other values are out of view. */
   shareOf(tick: number): number;
+  /** Return the tick at a position, which may be fractional. This is the inverse of `shareOf`. */
   tickAt(share: number): number;
 }
 
-/** Return the axis over the visible ticks. `marks`: ticks of events; `awaited`: ticks to come in which some are due. */
+/**
+ * Return an axis for the visible ticks `from` to `to`, on which long ranges without events are compressed.
+ *
+ * @param marks The ticks of the events so far.
+ * @param awaited A range of future ticks in which events are expected. It is not compressed.
+ */
 export function timeAxis([from, to]: Stretch, marks: Iterable<number>, awaited: Stretch | null = null): TimeAxis {
   const busy = [...new Set(marks)].map((tick): Stretch => [tick - BEFORE, tick + AFTER]);
   if (awaited) busy.push([awaited[0] - BEFORE, awaited[1] + AFTER]);

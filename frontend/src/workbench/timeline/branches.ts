@@ -1,26 +1,32 @@
-/** Layout of the branches of a run: one row each, the first run on top, without crossing lines. */
+/** Lays out a run's branches as a tree with one row per branch, so that no lines cross. The original run is on top. */
 import { lastTickOf } from "../../routing/routes";
 import { branchName } from "../../run/family";
 import type { RunInfo } from "../../wire";
 
 export interface BranchRow {
   readonly run: RunInfo;
-  /** Row of the parent; null: none. */
+  /** The index of the parent's row, or null for a root of the tree. */
   readonly parent: number | null;
-  /** Ticks between which the branch has its own line. */
+  /** The branch's line starts at `from`, where it forked, and ends at `to`, the number of ticks it has reached. */
   readonly from: number;
   readonly to: number;
 }
 
-/** Return the tick up to which a row is empty, so that its name fits. */
+/**
+ * Return the tick of the leftmost line in the row at `index`. The branch's name can use the space before that tick.
+ *
+ * The line is either the row's own, or a vertical line that passes through the row to a branch further down.
+ */
 export function emptyUntil(rows: readonly BranchRow[], at: number): number {
   const passing = rows.filter(({ parent }, i) => i > at && parent !== null && parent < at);
   return Math.min(rows[at]!.from, ...passing.map((row) => row.from));
 }
 
 /**
- * Return the rows, depth first. Of two branches of one run, the later one is nearer, so that the line to the earlier
- * one passes on its left. A branch whose parent was deleted counts as a first run.
+ * Return one row for each run in `family`, in depth-first order.
+ *
+ * Among the branches of one parent, those that forked later come first. The vertical line to an earlier branch then
+ * passes to their left and crosses nothing. A branch whose parent was deleted becomes a root.
  */
 export function layoutTree(family: readonly RunInfo[]): BranchRow[] {
   const known = new Set(family.map((run) => run.id));
@@ -37,7 +43,7 @@ export function layoutTree(family: readonly RunInfo[]): BranchRow[] {
   return rows;
 }
 
-/** Describe the origin and progress of a branch. */
+/** Return a text such as "branch of main at tick 40, paused at tick 90". */
 export function describeBranch(row: BranchRow, rows: readonly BranchRow[]): string {
   const { run, parent } = row;
   const origin = parent === null ? "" : `branch of ${branchName(rows[parent]!.run)} at tick ${run.forked_at}, `;

@@ -1,4 +1,8 @@
-/** Lanes of the timeline. Marks of one shape form one path per lane, so that thousands are cheap to draw. */
+/**
+ * Geometry of the timeline. A lane is one row of the timeline, and a mark is the symbol for one event.
+ *
+ * All marks of one shape in a lane form a single SVG path, so that thousands of them are cheap to draw.
+ */
 import { lastTickOf } from "../../routing/routes";
 import type { Cursor } from "../../run/cursor.svelte";
 import { type TimeAxis, timeAxis } from "./axis";
@@ -19,7 +23,7 @@ export interface LaneView {
   readonly bands: readonly LossBand[];
 }
 
-/** Shape of a mark, by its lane; crosses are failures. */
+/** The shape for each kind of mark. Crosses stand for failures. */
 const SHAPES: Record<LaneMark["lane"], MarkShape> = {
   peer: "bar",
   failure: "cross",
@@ -45,10 +49,17 @@ const SHAPE_PATHS: Record<MarkShape, (x: number, y: number) => string> = {
   flag: (x, y) => `M${x} ${y + 5}v-10l6 3l-6 3`,
 };
 
-/** Pixels between the different marks of one tick. */
+/** The distance in pixels between marks of different shapes in the same tick. */
 const APART = 7;
 
-/** Return one path per shape. Equal marks on one pixel are drawn once, different ones of one tick side by side. */
+/**
+ * Return the SVG path data for the marks of one lane, as one path per shape.
+ *
+ * Marks with the same shape and position are drawn once. Different shapes in the same tick are drawn side by side.
+ *
+ * @param y The vertical centre of the lane.
+ * @param xOf Converts a tick to an x coordinate.
+ */
 export function lanePaths(
   marks: readonly LaneMark[],
   y: number,
@@ -67,7 +78,7 @@ export function lanePaths(
   return paths;
 }
 
-/** Return the marks nearest to `tick`, at most `reach` ticks away and at most `most`. */
+/** Return up to `limit` marks that are at most `maxDistance` ticks away from `tick`, the nearest first. */
 export function marksNear(lanes: readonly LaneView[], tick: number, reach: number, most = 4): LaneMark[] {
   return lanes
     .flatMap((lane) => lane.marks)
@@ -76,7 +87,11 @@ export function marksNear(lanes: readonly LaneView[], tick: number, reach: numbe
     .slice(0, most);
 }
 
-/** Return the axis of these lanes. `due`: the last tick at which an event is known to be due. */
+/**
+ * Return a time axis for the cursor's zoom range, which compresses the ranges where the lanes have no marks.
+ *
+ * @param due The last tick at which a future event is expected. Future ticks up to it are not compressed.
+ */
 export function axisOf(lanes: readonly LaneView[], { zoom, end }: Cursor, due = 0): TimeAxis {
   const marked = lanes.flatMap(({ marks }) => marks.map(({ tick }) => tick));
   const live = lastTickOf(end);
