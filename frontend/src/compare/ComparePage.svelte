@@ -24,6 +24,8 @@
 
   let { route }: { route: CompareRoute } = $props();
 
+  /** After a run has advanced, the comparison is repeated once both runs have stood still for this long. */
+  const RECOMPARE_DELAY_MS = 700;
   const pair = untrack(() => new RunPair(route));
   onDestroy(() => pair.close());
   onMount(takeFocus);
@@ -35,12 +37,14 @@
    *
    * By default, charts are shown if the settings differ, because the rings then differ from the start.
    */
-  let curves: boolean | null = $state(null);
+  let prefersCurves: boolean | null = $state(null);
   let attributes = $state(false);
-  const drawn = $derived(!attributes && (curves ?? Boolean(comparison?.settings.some(({ name }) => name !== "TICKS"))));
+  const showsCurves = $derived(
+    !attributes && (prefersCurves ?? Boolean(comparison?.settings.some(({ name }) => name !== "TICKS"))),
+  );
   const differs = $derived({
-    peers: new Set(pair.differences.peers.map((one) => one.what)),
-    keys: new Set(pair.differences.keys.map((one) => one.what)),
+    peers: new Set(pair.differences.peers.map((difference) => difference.what)),
+    keys: new Set(pair.differences.keys.map((difference) => difference.what)),
   });
   const problem = $derived(a.model.problem ?? b.model.problem);
   const lane = (name: string, marks: readonly Mark[], { series }: RunModel): LaneView => ({
@@ -66,28 +70,28 @@
   let selected = untrack(() => a.selection);
   $effect(() => {
     const [inA, inB] = [a.selection, b.selection];
-    const now = inA !== selected ? inA : inB;
-    selected = now;
-    if (inA !== now) a.selection = now;
-    if (inB !== now) b.selection = now;
+    const selection = inA !== selected ? inA : inB;
+    selected = selection;
+    if (inA !== selection) a.selection = selection;
+    if (inB !== selection) b.selection = selection;
   });
   // Compare again when a run has advanced.
   let comparedAt = "";
   $effect(() => {
-    const upTo = `${a.end} ${b.end}`;
-    if (comparedAt === "" || comparedAt === upTo) {
-      comparedAt = upTo;
+    const ends = `${a.end} ${b.end}`;
+    if (comparedAt === "" || comparedAt === ends) {
+      comparedAt = ends;
       return;
     }
     const timer = setTimeout(() => {
-      comparedAt = upTo;
+      comparedAt = ends;
       void pair.compare();
-    }, 700);
+    }, RECOMPARE_DELAY_MS);
     return () => clearTimeout(timer);
   });
 
   const choose = (side: "a" | "b", id: string) => router.go({ ...route, tick: pair.cursor, [side]: id });
-  const others = (side: RunInfo | null, other: string) =>
+  const choicesFor = (side: RunInfo | null, other: string) =>
     a.family.filter((run) => run.id !== other || run.id === side?.id);
 </script>
 
@@ -99,7 +103,7 @@
   {:else}
     <main class="panes" aria-busy={!pair.ready}>
       <h1 class="visually-hidden">Two runs compared</h1>
-      {#if drawn && pair.ready}
+      {#if showsCurves && pair.ready}
         <Curves {pair} />
       {:else}
         <RunPane
@@ -108,7 +112,7 @@
           letter="A"
           {differs}
           {attributes}
-          choices={others(a.info, route.b)}
+          choices={choicesFor(a.info, route.b)}
           onchoose={(id) => choose("a", id)}
         />
         <RunPane
@@ -117,7 +121,7 @@
           letter="B"
           {differs}
           {attributes}
-          choices={others(b.info, route.a)}
+          choices={choicesFor(b.info, route.a)}
           onchoose={(id) => choose("b", id)}
         />
       {/if}
@@ -125,7 +129,9 @@
     </main>
     <section class="bottom" aria-label="Timeline">
       <PlaybackControls time={pair} mark="difference">
-        <button aria-pressed={drawn} onclick={() => ([curves, attributes] = [!drawn, false])}>Curves</button>
+        <button aria-pressed={showsCurves} onclick={() => ([prefersCurves, attributes] = [!showsCurves, false])}>
+          Curves
+        </button>
         {#if a.node || b.node}<button aria-pressed={attributes} onclick={() => (attributes = !attributes)}>
             Attributes
           </button>{/if}

@@ -21,13 +21,13 @@
     branchName(info) + (pair.runs.some((run) => run.info!.rules !== info.rules) ? `, rules ${info.rules}` : "");
 
   const plots = $derived.by(() => {
-    const some = PLOTS.filter(([, column]) =>
+    const nonEmptyPlots = PLOTS.filter(([, column]) =>
       pair.runs.some((run) => (column !== "missing" || run.has.ring) && run.model.series[column].some(Boolean)),
     );
-    return some.map(([title, column]) => ({
+    return nonEmptyPlots.map(([title, column]) => ({
       title,
-      curves: pair.runs.map(({ info, model: { series } }, at) => ({
-        name: `${letterOf(at)}: ${nameOf(info!)}`,
+      curves: pair.runs.map(({ info, model: { series } }, index) => ({
+        name: `${letterOf(index)}: ${nameOf(info!)}`,
         points: countPoints(series.start, series[column]),
       })),
     }));
@@ -37,8 +37,8 @@
 <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
 <div class="curves" role="region" aria-label="Curves" tabindex="0">
   <p class="row">
-    {#each pair.runs as { info }, at (at)}
-      <span><strong>{letterOf(at)}</strong> <a {...link(runRoute(info!.id))}>{nameOf(info!)}</a></span>
+    {#each pair.runs as { info }, index (index)}
+      <span><strong>{letterOf(index)}</strong> <a {...link(runRoute(info!.id))}>{nameOf(info!)}</a></span>
     {/each}
   </p>
   {#each plots as { title, curves } (title)}<Chart {title} {curves} time={pair} />{/each}

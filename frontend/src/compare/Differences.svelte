@@ -28,7 +28,7 @@
       ? "Different from the start."
       : `Identical up to tick ${from - 1}, different from tick ${from} on.`;
   });
-  const rules = $derived(pair.settings.map(({ name, values }) => `${name} (${joinWords(values)})`).join(", "));
+  const settingsText = $derived(pair.settings.map(({ name, values }) => `${name} (${joinWords(values)})`).join(", "));
   const { peers, keys } = $derived(pair.differences);
   const counts = $derived(
     [peers.length ? plural(peers.length, "peer") : "", keys.length ? plural(keys.length, "key") : ""].filter(Boolean),
@@ -59,24 +59,24 @@
     { title: "A", text: ({ a }) => outcome(a, pair.a), tone: ({ a }) => tone(a, pair.a) },
     { title: "B", text: ({ b }) => outcome(b, pair.b), tone: ({ b }) => tone(b, pair.b) },
   ];
-  const figure = (value: number | null) =>
+  const formatNumber = (value: number | null) =>
     value === null ? "–" : value.toLocaleString("en", { maximumFractionDigits: 1 });
-  const OF_LISTS = ["suspected", "removed", "missed", "false_suspicions", "false_removals"];
+  const MEMBER_LIST_MEASURES = ["suspected", "removed", "missed", "false_suspicions", "false_removals"];
   const hasLists = $derived(pair.runs.some(({ has }) => has.lists));
   /** The measures worth showing. Those that are 0 in every run are left out, except for false suspicions. */
   const measures = $derived(
     pair.measures.filter(
       ({ name, values }) =>
-        (hasLists || !OF_LISTS.includes(name)) && (name === "false_suspicions" || values.some(Boolean)),
+        (hasLists || !MEMBER_LIST_MEASURES.includes(name)) && (name === "false_suspicions" || values.some(Boolean)),
     ),
   );
   const toneOf = ({ values }: MeasureValues) => (values.every((value) => value === values[0]) ? "quiet" : "");
   const MEASURE_COLUMNS: Column<MeasureValues>[] = $derived([
     { title: "Measure", kind: "head", text: ({ name }) => measureTitle(name) },
-    ...pair.runs.map((_, at): Column<MeasureValues> => ({
-      title: letterOf(at),
+    ...pair.runs.map((_, index): Column<MeasureValues> => ({
+      title: letterOf(index),
       kind: "number",
-      text: ({ values }) => figure(values[at]!),
+      text: ({ values }) => formatNumber(values[index]!),
       tone: toneOf,
     })),
   ]);
@@ -95,12 +95,12 @@
 )}
   {#if groups.length}
     {#snippet names({ what }: DifferenceGroup<string | number>)}
-      {#each what.slice(0, MAX_NAMES) as one (one)}<button
+      {#each what.slice(0, MAX_NAMES) as name (name)}<button
           class="link small wrap"
-          aria-label="{title} {one}"
-          onclick={() => select(one)}
+          aria-label="{title} {name}"
+          onclick={() => select(name)}
         >
-          {one}
+          {name}
         </button>{" "}{/each}
       {#if what.length > MAX_NAMES}<span class="quiet">and {what.length - MAX_NAMES} more</span>{/if}
     {/snippet}
@@ -131,7 +131,7 @@
 {/snippet}
 
 <div class="stack tables-of-differences">
-  {#if sentence}<p>{sentence} {rules && `Different settings: ${rules}.`}</p>{/if}
+  {#if sentence}<p>{sentence} {settingsText && `Different settings: ${settingsText}.`}</p>{/if}
   {#if pair.error}<p class="bad" role="alert">{pair.error}</p>{/if}
   {#if comparison && comparison.actions_a.length + comparison.actions_b.length}
     <section class="stack">

@@ -34,7 +34,7 @@
 
   const marksInSight = collectMarksInSight();
   const info = $derived(run.info);
-  const behind = $derived(run.model.live !== null && run.end < pair.cursor);
+  const endsBeforeCursor = $derived(run.model.live !== null && run.end < pair.cursor);
 </script>
 
 <section class="pane" aria-label="Run {letter}">
@@ -42,7 +42,7 @@
     <span class="letter">{letter}</span>
     {#if choices.length > 1 && info}
       <select aria-label="Run {letter}" value={info.id} onchange={(event) => onchoose(event.currentTarget.value)}>
-        {#each choices as one (one.id)}<option value={one.id}>{branchName(one)}</option>{/each}
+        {#each choices as choice (choice.id)}<option value={choice.id}>{branchName(choice)}</option>{/each}
       </select>
     {:else if info}
       <strong>{branchName(info)}</strong>
@@ -50,7 +50,7 @@
     {#if info}<a class="small" {...link(runRoute(info.id))}>Open</a>{/if}
   </div>
   <div class="stage">
-    {#if behind}
+    {#if endsBeforeCursor}
       <p class="behind raised small">
         This run ends at tick {lastTickOf(run.end)}.
         {#if info?.state === "paused"}

@@ -13,21 +13,25 @@ export interface SnapshotDifference<T> {
 
 /** The maximum number of peers that a text names. For more peers, it gives only their number. */
 const MAX_LISTED = 6;
+/** Special values of a peer's `pace`, which is the number of ticks from one of its turns to the next. */
+const PAUSED_PACE = 0;
+const NORMAL_PACE = 1;
 
 /** Return the peers whose state, speed, member list, suspicions, copy count or attributes differ in two snapshots. */
 export function peerDifferences(a: Snapshot, b: Snapshot): SnapshotDifference<number>[] {
-  const found: SnapshotDifference<number>[] = [];
-  const most = Math.max(a.peers.length, b.peers.length);
+  const differences: SnapshotDifference<number>[] = [];
+  const peerCount = Math.max(a.peers.length, b.peers.length);
   const [listedA, listedB] = [memberLists(a), memberLists(b)];
-  for (let peer = 1; peer <= most; peer++) {
+  for (let peer = 1; peer <= peerCount; peer++) {
     const pairs = [
       ...stateDifferences(a.peers[peer - 1], b.peers[peer - 1]),
-      ...listDifferences(listedA(peer), listedB(peer), most),
+      ...listDifferences(listedA(peer), listedB(peer), peerCount),
       ...attributeDifferences(a, b, peer),
     ];
-    if (pairs.length) found.push({ what: peer, a: pairs.map(([left]) => left), b: pairs.map(([, right]) => right) });
+    if (pairs.length)
+      differences.push({ what: peer, a: pairs.map(([left]) => left), b: pairs.map(([, right]) => right) });
   }
-  return found;
+  return differences;
 }
 
 type TextPair = readonly [string, string];
@@ -53,7 +57,7 @@ function attributeDifferences(a: Snapshot, b: Snapshot, peer: number): TextPair[
 }
 
 const pace = ({ pace }: PeerView): string =>
-  pace === 1 ? "normal pace" : pace === 0 ? "paused" : `every ${pace} ticks`;
+  pace === NORMAL_PACE ? "normal pace" : pace === PAUSED_PACE ? "paused" : `every ${pace} ticks`;
 
 const copyCount = ({ copies }: PeerView): string => `stores ${plural(copies, "copy", "copies")}`;
 
@@ -65,51 +69,54 @@ function memberLists(snapshot: Snapshot): (peer: number) => ReadonlySet<number> 
     peer > numbers.length ? null : new Set(numbers.filter((other) => ageOf(snapshot, peer, other) !== NOT_LISTED));
 }
 
-function listDifferences(a: ReadonlySet<number> | null, b: ReadonlySet<number> | null, most: number): TextPair[] {
+function listDifferences(a: ReadonlySet<number> | null, b: ReadonlySet<number> | null, peerCount: number): TextPair[] {
   if (!a || !b) return [];
-  const only = (one: ReadonlySet<number>, other: ReadonlySet<number>) => {
+  const onlyIn = (members: ReadonlySet<number>, other: ReadonlySet<number>) => {
     const peers: number[] = [];
-    for (let peer = 1; peer <= most; peer++) if (one.has(peer) && !other.has(peer)) peers.push(peer);
+    for (let peer = 1; peer <= peerCount; peer++) if (members.has(peer) && !other.has(peer)) peers.push(peer);
     return peers;
   };
-  const [onlyA, onlyB] = [only(a, b), only(b, a)];
+  const [onlyA, onlyB] = [onlyIn(a, b), onlyIn(b, a)];
   if (!onlyA.length && !onlyB.length) return [];
   const words = (more: number[], fewer: number[]) =>
-    [more.length ? `lists ${names(more)}` : "", fewer.length ? `lacks ${names(fewer)}` : ""].filter(Boolean).join(", ");
+    [more.length ? `lists ${describePeers(more)}` : "", fewer.length ? `lacks ${describePeers(fewer)}` : ""]
+      .filter(Boolean)
+      .join(", ");
   return [[words(onlyA, onlyB), words(onlyB, onlyA)]];
 }
 
-const names = (peers: readonly number[]): string =>
+const describePeers = (peers: readonly number[]): string =>
   peers.length > MAX_LISTED ? `${peers.length} peers` : peers.join(", ");
 
 /** Return the keys that differ in value, copies or replica set. */
 export function keyDifferences(a: readonly KeyView[], b: readonly KeyView[]): SnapshotDifference<string>[] {
   const [inA, inB] = [new Map(a.map((key) => [key.key, key])), new Map(b.map((key) => [key.key, key]))];
-  const found: SnapshotDifference<string>[] = [];
+  const differences: SnapshotDifference<string>[] = [];
   for (const name of new Set([...inA.keys(), ...inB.keys()])) {
     const pairs = keyPairs(inA.get(name), inB.get(name));
-    if (pairs.length) found.push({ what: name, a: pairs.map(([left]) => left), b: pairs.map(([, right]) => right) });
+    if (pairs.length)
+      differences.push({ what: name, a: pairs.map(([left]) => left), b: pairs.map(([, right]) => right) });
   }
-  return found.sort((one, other) => (one.what < other.what ? -1 : 1));
+  return differences.sort((difference, other) => (difference.what < other.what ? -1 : 1));
 }
 
 function keyPairs(a: KeyView | undefined, b: KeyView | undefined): TextPair[] {
   if (!a || !b) return [[a ? `= ${a.value}` : "does not exist", b ? `= ${b.value}` : "does not exist"]];
   const pairs: TextPair[] = [];
-  const unlike = (left: string, right: string) => left !== right && pairs.push([left, right]);
-  unlike(`= ${a.value}`, `= ${b.value}`);
-  unlike(on(a.holders), on(b.holders));
-  unlike(
-    a.stale.length ? `stale ${on(a.stale)}` : "no stale copies",
-    b.stale.length ? `stale ${on(b.stale)}` : "no stale copies",
+  const addIfDifferent = (left: string, right: string) => left !== right && pairs.push([left, right]);
+  addIfDifferent(`= ${a.value}`, `= ${b.value}`);
+  addIfDifferent(describeHolders(a.holders), describeHolders(b.holders));
+  addIfDifferent(
+    a.stale.length ? `stale ${describeHolders(a.stale)}` : "no stale copies",
+    b.stale.length ? `stale ${describeHolders(b.stale)}` : "no stale copies",
   );
-  unlike(replicaSet(a.replicas), replicaSet(b.replicas));
+  addIfDifferent(replicaSet(a.replicas), replicaSet(b.replicas));
   return pairs;
 }
 
 const replicaSet = (peers: readonly number[]): string =>
   peers.length ? `replica set ${peers.join(", ")}` : "no replica set";
-const on = (peers: readonly number[]): string => (peers.length ? `on ${peers.join(", ")}` : "no copies");
+const describeHolders = (peers: readonly number[]): string => (peers.length ? `on ${peers.join(", ")}` : "no copies");
 
 /** A setting, with its value in each run. */
 export interface SettingValues {
@@ -118,11 +125,11 @@ export interface SettingValues {
 }
 
 /** Return the settings that differ between runs. `comparisons` compares the first run with each of the others. */
-export function settingsOf(found: readonly Comparison[]): SettingValues[] {
-  const first = new Map(found.flatMap(({ settings }) => settings).map(({ name, a }) => [name, a]));
+export function settingsOf(comparisons: readonly Comparison[]): SettingValues[] {
+  const first = new Map(comparisons.flatMap(({ settings }) => settings).map(({ name, a }) => [name, a]));
   return [...first].map(([name, a]) => ({
     name,
-    values: [a, ...found.map(({ settings }) => settings.find((one) => one.name === name)?.b ?? a)],
+    values: [a, ...comparisons.map(({ settings }) => settings.find((setting) => setting.name === name)?.b ?? a)],
   }));
 }
 
@@ -143,7 +150,7 @@ export function groupDifferences<T>(differences: readonly SnapshotDifference<T>[
       group.what.push(what);
       groups.set(key, group);
     });
-  return [...groups.values()].sort((one, other) => other.what.length - one.what.length);
+  return [...groups.values()].sort((group, other) => other.what.length - group.what.length);
 }
 
 /** An event that only one of two runs has. */
@@ -158,11 +165,11 @@ export const eventsOf = (a: readonly Mark[], b: readonly Mark[]): ExclusiveEvent
   [
     ...a.map(({ tick, text }) => ({ letter: "A" as const, tick, text })),
     ...b.map(({ tick, text }) => ({ letter: "B" as const, tick, text })),
-  ].sort((one, other) => one.tick - other.tick);
+  ].sort((event, other) => event.tick - other.tick);
 
 /** Return the marks that both runs have, given all `marks` of one run and the `exclusive` ones that only it has. */
-export function sharedMarks(marks: readonly Mark[], only: readonly Mark[]): Mark[] {
+export function sharedMarks(marks: readonly Mark[], exclusive: readonly Mark[]): Mark[] {
   const key = (mark: Mark) => `${mark.tick} ${mark.lane} ${mark.text}`;
-  const own = new Set(only.map(key));
-  return marks.filter((mark) => !own.has(key(mark)));
+  const exclusiveKeys = new Set(exclusive.map(key));
+  return marks.filter((mark) => !exclusiveKeys.has(key(mark)));
 }

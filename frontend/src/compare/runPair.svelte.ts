@@ -26,7 +26,7 @@ export interface MeasureValues {
 }
 
 /** Return the label of the compared run at `index`: "A" for 0, "B" for 1, and so on. */
-export const letterOf = (at: number): string => String.fromCharCode(65 + at);
+export const letterOf = (index: number): string => String.fromCharCode("A".charCodeAt(0) + index);
 
 /** Two runs that share one time cursor, and their differences. Any further runs are only charted and measured. */
 export class RunPair extends Cursor {
@@ -57,13 +57,13 @@ export class RunPair extends Cursor {
   });
   private known = NO_DIFFERENCES;
 
-  constructor(page: CompareRoute) {
+  constructor(route: CompareRoute) {
     super();
-    this.a = openRun(page.a, null);
-    this.b = openRun(page.b, null);
-    this.runs = [this.a, this.b, ...(page.more ?? []).map((run) => openRun(run, null))];
-    this.cursor = page.tick ?? 0;
-    void this.compare(page.tick === null);
+    this.a = openRun(route.a, null);
+    this.b = openRun(route.b, null);
+    this.runs = [this.a, this.b, ...(route.more ?? []).map((run) => openRun(run, null))];
+    this.cursor = route.tick ?? 0;
+    void this.compare(route.tick === null);
   }
 
   close(): void {
@@ -76,18 +76,18 @@ export class RunPair extends Cursor {
    *
    * @param moveCursor Whether to go to the first difference, or to the last compared tick if there is no difference.
    */
-  async compare(begin = false): Promise<void> {
+  async compare(moveCursor = false): Promise<void> {
     try {
       const [first, ...others] = this.runs.map((run) => run.model.run);
-      const found = await Promise.all(others.map((other) => compareRuns(first!, other)));
-      this.comparison = found[0]!;
-      this.measures = found[0]!.numbers.map(({ name, a }, i) => ({
+      const comparisons = await Promise.all(others.map((other) => compareRuns(first!, other)));
+      this.comparison = comparisons[0]!;
+      this.measures = comparisons[0]!.numbers.map(({ name, a }, i) => ({
         name,
-        values: [a, ...found.map(({ numbers }) => numbers[i]!.b)],
+        values: [a, ...comparisons.map(({ numbers }) => numbers[i]!.b)],
       }));
-      this.settings = settingsOf(found);
+      this.settings = settingsOf(comparisons);
       this.error = null;
-      if (begin) this.cursor = this.comparison.differ_at ?? this.comparison.until;
+      if (moveCursor) this.cursor = this.comparison.differ_at ?? this.comparison.until;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       this.error = error.problem.detail || error.problem.title;
@@ -96,10 +96,10 @@ export class RunPair extends Cursor {
 
   /** Move both runs to the shared cursor. A run that ends earlier shows its last snapshot. */
   sync(): void {
-    const at = this.cursor;
+    const snapshot = this.cursor;
     for (const run of [this.a, this.b]) {
       if (!run.model.live) continue;
-      if (at >= run.end ? run.inPast : run.model.pastTick !== at) run.seek(at);
+      if (snapshot >= run.end ? run.inPast : run.model.pastTick !== snapshot) run.seek(snapshot);
     }
   }
 

@@ -11,7 +11,9 @@
 
   let { run, peer }: { run: Run; peer: number } = $props();
 
-  const MOST_ROWS = 20;
+  /** A hash table with more keys starts collapsed. */
+  const MAX_EXPANDED_KEYS = 20;
+  const REQUEST_INTERVAL_MS = 400;
   const hasCrashed = ({ id }: ListEntry) => run.shown!.peers[id - 1]?.state === "failed";
   const MEMBERS: readonly Column<ListEntry>[] = (["id", "heartbeat", "timestamp"] as const).map((title) => ({
     title,
@@ -24,19 +26,21 @@
     { title: "value", text: ([, value]) => value, kind: "mono" },
   ];
 
-  const look = new LatestQuery<Variables>((query, signal) => readVariables(run.id, query, signal), { interval: 400 });
-  const answer = $derived(look.answer?.peer === peer ? look.answer : null);
+  const variablesQuery = new LatestQuery<Variables>((query, signal) => readVariables(run.id, query, signal), {
+    interval: REQUEST_INTERVAL_MS,
+  });
+  const answer = $derived(variablesQuery.answer?.peer === peer ? variablesQuery.answer : null);
 
   $effect(() => {
     const query = `peer=${peer}&after=${run.shown!.tick}`;
-    untrack(() => look.request(query));
+    untrack(() => variablesQuery.request(query));
   });
-  onDestroy(() => look.close());
+  onDestroy(() => variablesQuery.close());
 </script>
 
 <div class="stack small wrap" data-panel="variables">
-  {#if look.problem}
-    <p class="quiet">Its variables cannot be read. {look.problem.detail}</p>
+  {#if variablesQuery.problem}
+    <p class="quiet">Its variables cannot be read. {variablesQuery.problem.detail}</p>
   {:else if !answer}
     <p class="quiet" role="status">Reading its variables…</p>
   {:else if answer.variables}
@@ -47,7 +51,7 @@
     </p>
     <Table caption="memberList ({member_count})" columns={MEMBERS} rows={members} empty="It is empty." />
     {#if run.has.clients}
-      <details open={key_count <= MOST_ROWS}>
+      <details open={key_count <= MAX_EXPANDED_KEYS}>
         <summary class="more">hashTable ({key_count})</summary>
         <Table caption="hashTable" quiet columns={KEYS} rows={table} empty="It is empty." />
       </details>

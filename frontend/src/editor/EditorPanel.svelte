@@ -60,11 +60,11 @@
    * @param to The number of the snapshot at which the new run pauses. If omitted, the run keeps playing.
    */
   function start(to?: number) {
-    const upTo = to === undefined ? {} : { tick: to, paused: true };
-    if (!run || !divergence) return scenarioLoader.text(draft.name, draft.text, upTo);
+    const pauseOptions = to === undefined ? {} : { tick: to, paused: true };
+    if (!run || !divergence) return scenarioLoader.text(draft.name, draft.text, pauseOptions);
     const forked_at = Math.min(divergence.tick, run.end);
     const branch = { parent: run.id, forked_at, label: divergence.what.slice(0, MAX_LABEL_LENGTH), speed: run.speed };
-    return scenarioLoader.text(draft.name, draft.text, { tick: forked_at, ...branch, ...upTo }, run.onBranch);
+    return scenarioLoader.text(draft.name, draft.text, { tick: forked_at, ...branch, ...pauseOptions }, run.onBranch);
   }
 
   /** Open the save form with an unused name filled in, or close the form if it is open. */

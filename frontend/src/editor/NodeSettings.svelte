@@ -15,7 +15,7 @@
    *
    * An invalid entry never changes that value, so Svelte would not clear the entry when the text is fixed or reverted.
    */
-  function renew(input: HTMLInputElement, { value }: NodeSetting) {
+  function resetInput(input: HTMLInputElement, { value }: NodeSetting) {
     if (input !== document.activeElement) input.value = value;
   }
 </script>
@@ -47,7 +47,7 @@
           autocomplete="off"
           autocapitalize="none"
           spellcheck="false"
-          {@attach (input: HTMLInputElement) => renew(input, constant)}
+          {@attach (input: HTMLInputElement) => resetInput(input, constant)}
           onchange={({ currentTarget }) => set(constant, currentTarget.value)}
         />
       {/if}

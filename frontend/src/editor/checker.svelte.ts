@@ -3,7 +3,7 @@ import { checkText, ApiError } from "../run/api";
 import type { CheckedConf, NodeSetting } from "../wire";
 
 /** Milliseconds without input before a text is checked. */
-const DEBOUNCE = 250;
+const DEBOUNCE_MS = 250;
 
 /** Holds the latest validation result for a scenario's text. Responses to outdated requests are ignored. */
 export class Checker {
@@ -22,8 +22,8 @@ export class Checker {
   /** Schedule a check of `text` after a short delay. It replaces any check that is still pending. */
   check(name: string, text: string): void {
     clearTimeout(this.timer);
-    const number = ++this.requests;
-    this.timer = setTimeout(() => void this.send(name, text, number), DEBOUNCE);
+    const request = ++this.requests;
+    this.timer = setTimeout(() => void this.send(name, text, request), DEBOUNCE_MS);
   }
 
   close(): void {
@@ -31,15 +31,15 @@ export class Checker {
     this.requests += 1;
   }
 
-  private async send(name: string, text: string, number: number): Promise<void> {
+  private async send(name: string, text: string, request: number): Promise<void> {
     try {
       const result = await this.ask(name, text);
-      if (number !== this.requests) return;
+      if (request !== this.requests) return;
       [this.result, this.checkedText, this.failed] = [result, text, ""];
       if (!result.problems.length) this.constants = result.constants;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      if (number === this.requests) this.failed = error.problem.detail || error.problem.title;
+      if (request === this.requests) this.failed = error.problem.detail || error.problem.title;
     }
   }
 }

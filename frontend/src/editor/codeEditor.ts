@@ -59,7 +59,7 @@ const ADDED_LINE = Decoration.line({ class: "cm-fresh" });
 const addedLines = StateField.define<DecorationSet>({
   create: () => Decoration.none,
   update(lines, change) {
-    const effect = change.effects.find((one) => one.is(setAddedLines));
+    const effect = change.effects.find((candidate) => candidate.is(setAddedLines));
     if (!effect) return lines.map(change.changes);
     const { doc } = change.state;
     return Decoration.set(effect.value.filter((n) => n <= doc.lines).map((n) => ADDED_LINE.range(doc.line(n).from)));
@@ -75,16 +75,16 @@ interface NextDue {
 /** Highlights the `AT` line that runs next, as seen from the run's time cursor. */
 const nextDue = StateField.define<NextDue>({
   create: () => ({ tick: null, lines: Decoration.none }),
-  update(now, change) {
-    const effect = change.effects.find((one) => one.is(setTick));
-    const tick = effect ? effect.value : now.tick;
-    if (!effect && !change.docChanged) return now;
+  update(current, change) {
+    const effect = change.effects.find((candidate) => candidate.is(setTick));
+    const tick = effect ? effect.value : current.tick;
+    if (!effect && !change.docChanged) return current;
     const next = tick === null ? null : nextDueLine(change.state.doc.toString(), tick);
     if (next === null) return { tick, lines: Decoration.none };
     const mark = Decoration.line({ class: "cm-here", attributes: { "data-here": `here: tick ${tick! - 1}` } });
     return { tick, lines: Decoration.set([mark.range(change.state.doc.line(next).from)]) };
   },
-  provide: (field) => EditorView.decorations.from(field, (now) => now.lines),
+  provide: (field) => EditorView.decorations.from(field, (current) => current.lines),
 });
 
 class TickMarker extends GutterMarker {
@@ -95,17 +95,17 @@ class TickMarker extends GutterMarker {
     return other.tick === this.tick;
   }
   override toDOM(): Node {
-    const sign = document.createElement("span");
-    sign.textContent = "▸";
-    sign.title = `Go to tick ${this.tick}`;
-    return sign;
+    const marker = document.createElement("span");
+    marker.textContent = "▸";
+    marker.title = `Go to tick ${this.tick}`;
+    return marker;
   }
 }
 
 /** Return a gutter that marks `AT` lines. A click on a marker, or Alt+Enter in the line, goes to the line's tick. */
 function tickGutter(callbacks: EditorCallbacks): Extension {
   const tickAt = (view: EditorView, position: number) => tickOf(view.state.doc.lineAt(position).text);
-  const go = (tick: number | null): boolean => {
+  const seekIfTick = (tick: number | null): boolean => {
     if (tick !== null) callbacks.seek(tick);
     return tick !== null;
   };
@@ -116,9 +116,9 @@ function tickGutter(callbacks: EditorCallbacks): Extension {
         const tick = tickAt(view, block.from);
         return tick === null ? null : new TickMarker(tick);
       },
-      domEventHandlers: { click: (view, block) => go(tickAt(view, block.from)) },
+      domEventHandlers: { click: (view, block) => seekIfTick(tickAt(view, block.from)) },
     }),
-    keymap.of([{ key: "Alt-Enter", run: (view) => go(tickAt(view, view.state.selection.main.head)) }]),
+    keymap.of([{ key: "Alt-Enter", run: (view) => seekIfTick(tickAt(view, view.state.selection.main.head)) }]),
   ];
 }
 
@@ -148,7 +148,7 @@ function extensions(options: EditorOptions, label: string): Extension[] {
     keymap.of([...defaultKeymap, ...historyKeymap, ...lintKeymap]),
     EditorView.contentAttributes.of({ "aria-label": label }),
     EditorView.updateListener.of((update) => {
-      if (update.docChanged && !update.transactions.some((one) => one.annotation(fromOutside)))
+      if (update.docChanged && !update.transactions.some((transaction) => transaction.annotation(fromOutside)))
         options.changed(update.state.doc.toString());
     }),
     theme,
@@ -249,8 +249,8 @@ function minimalChange(before: string, after: string): { from: number; to: numbe
   let from = 0;
   while (from < before.length && before[from] === after[from]) from += 1;
   let end = 0;
-  const most = Math.min(before.length, after.length) - from;
-  while (end < most && before.at(-1 - end) === after.at(-1 - end)) end += 1;
+  const maxSuffix = Math.min(before.length, after.length) - from;
+  while (end < maxSuffix && before.at(-1 - end) === after.at(-1 - end)) end += 1;
   return { from, to: before.length - end, insert: after.slice(from, after.length - end) };
 }
 
@@ -275,8 +275,8 @@ const completeFrom =
     const kind = wordKindAt(before);
     if (!kind || (!word && !context.explicit && kind !== "verb")) return null;
     const options = words()
-      .filter((one) => one.kind === kind)
-      .map((one) => optionOf(one));
+      .filter((entry) => entry.kind === kind)
+      .map((entry) => optionOf(entry));
     if (kind === "key" && before.trim() === word) options.push({ ...AT, apply: "AT " });
     return { from: context.pos - word.length, options, validFor: /^\w*$/ };
   };
@@ -333,9 +333,9 @@ export const conf: StreamParser<TokenizerState> = {
   copyState: (state) => ({ ...state }),
   token(stream, state) {
     if (stream.sol()) state.at = "pairs";
-    const blank = stream.sol() || /\s/.test(stream.string.charAt(stream.pos - 1));
+    const isAfterSpace = stream.sol() || /\s/.test(stream.string.charAt(stream.pos - 1));
     if (stream.eatSpace()) return null;
-    if (blank && stream.peek() === "#") {
+    if (isAfterSpace && stream.peek() === "#") {
       stream.skipToEnd();
       return "comment";
     }

@@ -2,8 +2,8 @@
 
 /** Return the tick of an `AT` line, or null for any other line. */
 export function tickOf(line: string): number | null {
-  const found = /^\s*AT\s+(\d{1,9})(?=\s|$)/i.exec(line);
-  return found ? Number(found[1]) : null;
+  const match = /^\s*AT\s+(\d{1,9})(?=\s|$)/i.exec(line);
+  return match ? Number(match[1]) : null;
 }
 
 /** Return the number (from 1) of the `AT` line with the earliest tick at or after `tick`, or null if there is none. */
@@ -34,25 +34,26 @@ export function diffLines(before: string, after: string): LineDifference {
   while (start < a.length && start < b.length && a[start] === b[start]) start += 1;
   let end = 0;
   while (end < a.length - start && end < b.length - start && a.at(-1 - end) === b.at(-1 - end)) end += 1;
-  const [old, now] = [a.slice(start, a.length - end), b.slice(start, b.length - end)];
-  const common = old.length * now.length > MAX_COMPARISONS ? new Set<number>() : commonLines(old, now);
-  const added = now.flatMap((_, i) => (common.has(i) ? [] : [start + i + 1]));
-  return { added, removed: old.length - common.size };
+  const [oldLines, newLines] = [a.slice(start, a.length - end), b.slice(start, b.length - end)];
+  const common =
+    oldLines.length * newLines.length > MAX_COMPARISONS ? new Set<number>() : commonLines(oldLines, newLines);
+  const added = newLines.flatMap((_, i) => (common.has(i) ? [] : [start + i + 1]));
+  return { added, removed: oldLines.length - common.size };
 }
 
 /** Return the indexes in `newLines` of a longest common subsequence of the two lists. */
-function commonLines(old: readonly string[], now: readonly string[]): Set<number> {
-  const width = now.length + 1;
-  const longest = new Uint32Array((old.length + 1) * width);
-  for (let i = old.length - 1; i >= 0; i--)
-    for (let j = now.length - 1; j >= 0; j--)
+function commonLines(oldLines: readonly string[], newLines: readonly string[]): Set<number> {
+  const width = newLines.length + 1;
+  const longest = new Uint32Array((oldLines.length + 1) * width);
+  for (let i = oldLines.length - 1; i >= 0; i--)
+    for (let j = newLines.length - 1; j >= 0; j--)
       longest[i * width + j] =
-        old[i] === now[j]
+        oldLines[i] === newLines[j]
           ? longest[(i + 1) * width + j + 1]! + 1
           : Math.max(longest[(i + 1) * width + j]!, longest[i * width + j + 1]!);
   const common = new Set<number>();
-  for (let i = 0, j = 0; i < old.length && j < now.length;) {
-    if (old[i] === now[j]) {
+  for (let i = 0, j = 0; i < oldLines.length && j < newLines.length;) {
+    if (oldLines[i] === newLines[j]) {
       common.add(j);
       [i, j] = [i + 1, j + 1];
     } else if (longest[(i + 1) * width + j]! >= longest[i * width + j + 1]!) i += 1;
@@ -79,17 +80,17 @@ export interface Divergence {
  * Returns null if nothing changed, or if a setting changed, in which case the runs differ from the start.
  */
 export function findDivergence(before: string, after: string): Divergence | null {
-  const [fewer, more] = [changedActions(after, before), changedActions(before, after)];
-  if ([...fewer, ...more].some((line) => tickOf(line) === null)) return null;
+  const [removedLines, addedLines] = [findAddedLines(after, before), findAddedLines(before, after)];
+  if ([...removedLines, ...addedLines].some((line) => tickOf(line) === null)) return null;
   const divergences = [
-    ...more.map((line) => ({ tick: tickOf(line)!, what: actionOf(line) })),
-    ...fewer.map((line) => ({ tick: tickOf(line)!, what: `without ${actionOf(line)}` })),
+    ...addedLines.map((line) => ({ tick: tickOf(line)!, what: actionOf(line) })),
+    ...removedLines.map((line) => ({ tick: tickOf(line)!, what: `without ${actionOf(line)}` })),
   ];
   return divergences.sort((a, b) => a.tick - b.tick)[0] ?? null;
 }
 
 /** Return the lines that were added in `after`, except for comments and empty lines. */
-function changedActions(before: string, after: string): string[] {
+function findAddedLines(before: string, after: string): string[] {
   const lines = after.split("\n");
   return diffLines(before, after)
     .added.map((line) => lines[line - 1]!)

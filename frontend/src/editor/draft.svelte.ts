@@ -48,9 +48,9 @@ export class Draft {
   follow(runText: string): void {
     if (runText === this.runText) return;
     this.runText = runText;
-    const same = runText.trimEnd() === this.text.trimEnd();
-    if (this.isEdited && !same) return;
-    this.addedLines = same ? [] : diffLines(this.text, runText).added;
+    const matchesDraft = runText.trimEnd() === this.text.trimEnd();
+    if (this.isEdited && !matchesDraft) return;
+    this.addedLines = matchesDraft ? [] : diffLines(this.text, runText).added;
     this.text = this.base = runText;
   }
 
@@ -95,8 +95,8 @@ const MAX_DRAFTS = 20;
 export function draftOf(info: RunInfo): Draft {
   let draft = drafts.get(info.id);
   if (!draft) {
-    const before = info.parent === null ? undefined : drafts.get(info.parent);
-    draft = new Draft(info.name, info.conf, withRulesOf(info.conf, loadEdits(info.id)) ?? before?.edits);
+    const parentDraft = info.parent === null ? undefined : drafts.get(info.parent);
+    draft = new Draft(info.name, info.conf, withRulesOf(info.conf, loadEdits(info.id)) ?? parentDraft?.edits);
     drafts.set(info.id, draft);
     if (drafts.size > MAX_DRAFTS) drafts.delete(drafts.keys().next().value!);
   }
@@ -114,7 +114,7 @@ export interface Edits {
 
 /** Maximum number of texts with saved edits; the oldest are dropped. */
 const MAX_SAVED = 20;
-const LIST = "drafts";
+const SAVED_IDS_KEY = "drafts";
 const storageKey = (id: string) => `draft.${id}`;
 
 /** Return the edits saved in the browser for a run's id (or "new", for a new scenario), or null if there are none. */
@@ -136,13 +136,13 @@ function withRulesOf(conf: string, edits: Edits | null): Edits | null {
 
 /** Save edits in the browser under `id`, or delete them if `edits` is null. Only the most recent edits are kept. */
 export function saveEdits(id: string, edits: Edits | null): void {
-  const others = (JSON.parse(localStorage.getItem(LIST) ?? "[]") as string[]).filter((other) => other !== id);
+  const others = (JSON.parse(localStorage.getItem(SAVED_IDS_KEY) ?? "[]") as string[]).filter((other) => other !== id);
   const ids = edits ? [id, ...others] : others;
   for (const old of ids.splice(MAX_SAVED)) localStorage.removeItem(storageKey(old));
   try {
     if (edits) localStorage.setItem(storageKey(id), JSON.stringify(edits));
     else localStorage.removeItem(storageKey(id));
-    localStorage.setItem(LIST, JSON.stringify(ids));
+    localStorage.setItem(SAVED_IDS_KEY, JSON.stringify(ids));
   } catch {
     // The storage is full. The draft is still kept in memory.
   }

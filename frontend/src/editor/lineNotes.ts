@@ -16,16 +16,16 @@ const SHADED = Decoration.line({ class: "cm-shaded" });
 const notes = StateField.define<DecorationSet>({
   create: () => Decoration.none,
   update(shown, { effects, docChanged, newDoc: doc }) {
-    const given = effects.find((one) => one.is(setNotes))?.value;
-    if (!given) return docChanged ? Decoration.none : shown;
+    const newNotes = effects.find((effect) => effect.is(setNotes))?.value;
+    if (!newNotes) return docChanged ? Decoration.none : shown;
     const marks: Range<Decoration>[] = [];
     const texts = new Map<number, string[]>();
-    for (const { line, text, shadedTo } of given.filter((one) => (one.shadedTo ?? one.line) <= doc.lines)) {
+    for (const { line, text, shadedTo } of newNotes.filter((note) => (note.shadedTo ?? note.line) <= doc.lines)) {
       texts.set(line, [...(texts.get(line) ?? []), text]);
       for (let n = line; n <= (shadedTo ?? 0); n++) marks.push(SHADED.range(doc.line(n).from));
     }
-    for (const [line, some] of texts)
-      marks.push(Decoration.line({ attributes: { "data-note": some.join("; ") } }).range(doc.line(line).from));
+    for (const [line, lineTexts] of texts)
+      marks.push(Decoration.line({ attributes: { "data-note": lineTexts.join("; ") } }).range(doc.line(line).from));
     return Decoration.set(marks, true);
   },
   provide: (field) => EditorView.decorations.from(field),

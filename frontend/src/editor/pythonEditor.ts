@@ -7,14 +7,14 @@ import { CodeEditor } from "./codeEditor";
 import { lineNotes } from "./lineNotes";
 
 /** Indentation beyond this many characters is ignored for wrapped lines, so that a narrow editor has space for text. */
-const MAX_HANG = 20;
+const MAX_INDENT_CHARS = 20;
 
 /** Indents the continuation of a wrapped line further than its start, so that the block structure stays visible. */
 const hangingIndent = EditorView.decorations.compute(["doc"], ({ doc }) => {
   const lines = Array.from({ length: doc.lines }, (_, i) => doc.line(i + 1));
   return Decoration.set(
     lines.map(({ from, text }) => {
-      const hang = Math.min(MAX_HANG, /^ */.exec(text)![0].length) + 2;
+      const hang = Math.min(MAX_INDENT_CHARS, /^ */.exec(text)![0].length) + 2;
       return Decoration.line({
         attributes: { style: `padding-left: calc(${hang}ch + 0.375rem); text-indent: -${hang}ch` },
       }).range(from);

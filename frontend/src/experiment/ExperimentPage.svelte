@@ -20,14 +20,15 @@
 
   let { route }: { route: ExperimentRoute } = $props();
 
-  const given = untrack(() => route);
+  const DEFAULT_SEEDS = 20;
+  const initialRoute = untrack(() => route);
   /** The name of the chosen scenario. An empty string stands for the scenario of the run given in the URL. */
-  let scenario = $state(given.scenario || (given.run ? "" : "msgdropsinglefailure"));
+  let scenario = $state(initialRoute.scenario || (initialRoute.run ? "" : "msgdropsinglefailure"));
   const fields = $state([
-    { setting: given.x || "T_FAIL", text: given.xValues || suggestedValues(given.x || "T_FAIL") },
-    { setting: given.by, text: given.byValues },
+    { setting: initialRoute.x || "T_FAIL", text: initialRoute.xValues || suggestedValues(initialRoute.x || "T_FAIL") },
+    { setting: initialRoute.by, text: initialRoute.byValues },
   ] as [{ setting: string; text: string }, { setting: string; text: string }]);
-  let seeds = $state(given.seeds ?? 20);
+  let seeds = $state(initialRoute.seeds ?? DEFAULT_SEEDS);
 
   let scenarios: readonly ScenarioInfo[] = $state.raw([]);
   let words: readonly ConfWord[] = $state.raw([]);
@@ -35,7 +36,7 @@
   let constants: readonly NodeSetting[] = $state.raw([]);
   let run = $state.raw<RunInfo | null>(null);
   let problem: Problem | null = $state.raw(null);
-  let mistake = $state("");
+  let formError = $state("");
   let experiment = $state.raw<Experiment | null>(null);
   const base = $derived(
     scenario ? scenarios.find(({ name }) => name === scenario) : run && { name: run.name, text: run.conf },
@@ -44,7 +45,7 @@
   const settings = $derived(
     words.filter(({ kind, word }) => kind === "key" && word !== "SEED" && word !== "NODE" && !constantOf(word)),
   );
-  const answered = $derived(
+  const answeredQuestion = $derived(
     READY_QUESTIONS.find(
       ({ scenario, setting }) =>
         scenario === experiment?.design.name && setting === experiment.design.factors[0]!.setting,
@@ -57,15 +58,15 @@
       [scenarios, words, run] = await Promise.all([
         readScenarios(),
         readWords(),
-        given.run ? readRun(given.run) : null,
+        initialRoute.run ? readRun(initialRoute.run) : null,
       ]);
       await readConstants();
-      if (!given.x && constants[0]) choose(fields[0], constants[0].name);
+      if (!initialRoute.x && constants[0]) choose(fields[0], constants[0].name);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       problem = error.problem;
     }
-    const design = given.seeds && !problem && readForm();
+    const design = initialRoute.seeds && !problem && readForm();
     if (design)
       experiment =
         JSON.stringify(design) === JSON.stringify(Experiment.latest?.design)
@@ -74,16 +75,17 @@
   });
 
   async function readConstants() {
-    const asked = base;
-    const found = asked && namesNode(asked.text) ? (await checkText(asked.name, asked.text)).constants : [];
-    if (asked === base) constants = found;
+    const requested = base;
+    const loaded =
+      requested && namesNode(requested.text) ? (await checkText(requested.name, requested.text)).constants : [];
+    if (requested === base) constants = loaded;
   }
 
   /** Load the constants of the newly chosen scenario, and reset each field whose setting is no longer offered. */
   async function changeScenario() {
     await readConstants().catch((error: unknown) => {
       if (!(error instanceof ApiError)) throw error;
-      [constants, mistake] = [[], error.message];
+      [constants, formError] = [[], error.message];
     });
     for (const [i, field] of fields.entries())
       if (!constantOf(field.setting) && !settings.some(({ word }) => word === field.setting))
@@ -102,16 +104,16 @@
       const factors = fields
         .filter(({ setting }) => setting)
         .map(({ setting, text }, i) => ({ setting, values: parseValues(text, MAX_VALUES[i]!, !!constantOf(setting)) }));
-      mistake = "";
+      formError = "";
       return { name: base.name, text: base.text, factors, seeds };
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
-      mistake = error.message;
+      formError = error.message;
       return null;
     }
   }
 
-  function ask(question: ReadyQuestion) {
+  function runQuestion(question: ReadyQuestion) {
     [scenario, seeds] = [question.scenario, READY_SEEDS];
     constants = [];
     fields[0] = { setting: question.setting, text: question.values };
@@ -129,7 +131,15 @@
     if (!design) return;
     experiment = new Experiment(design);
     const [x, by] = fields;
-    router.syncUrl({ ...given, scenario, seeds, x: x.setting, xValues: x.text, by: by.setting, byValues: by.text });
+    router.syncUrl({
+      ...initialRoute,
+      scenario,
+      seeds,
+      x: x.setting,
+      xValues: x.text,
+      by: by.setting,
+      byValues: by.text,
+    });
   }
 </script>
 
@@ -154,8 +164,8 @@
           <button
             class="box"
             disabled={!words.length}
-            aria-pressed={question === answered}
-            onclick={() => ask(question)}
+            aria-pressed={question === answeredQuestion}
+            onclick={() => runQuestion(question)}
           >
             <strong>{question.ask}</strong>
             <span class="quiet">{question.how}</span>
@@ -203,12 +213,12 @@
       {/each}
       <label>Seeds for each point<input type="number" required min="1" step="1" bind:value={seeds} /></label>
       <button class="primary" disabled={!words.length}>Run the experiment</button>
-      {#if mistake}<p class="notice bad" role="alert">{mistake}</p>{/if}
+      {#if formError}<p class="notice bad" role="alert">{formError}</p>{/if}
     </form>
     {#if experiment}
       {#key experiment}
         <div {@attach (results) => results.scrollIntoView({ block: "nearest" })}>
-          <ExperimentResults {experiment} question={answered} />
+          <ExperimentResults {experiment} question={answeredQuestion} />
         </div>
       {/key}
     {:else}

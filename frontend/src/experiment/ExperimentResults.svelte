@@ -10,7 +10,7 @@
   import { type Experiment, runCount } from "./experiment.svelte";
   import type { ReadyQuestion } from "./questions";
   import { settingTitle } from "./settingNames";
-  import { areNumbers, MAX_VALUES } from "./values";
+  import { areNumbers, MAX_CURVES } from "./values";
 
   let {
     experiment,
@@ -26,33 +26,36 @@
   const measures = $derived(runs.length ? [...new Set([...(question?.measures ?? []), ...experiment.measures])] : []);
   const first = $derived(design.factors[0]!);
   /** The setting that decides the colours in the scatter plot. It is the last one that has few enough values. */
-  const colors = $derived(design.factors.findLast(({ values }) => values.length <= MAX_VALUES[1]));
+  const colorFactor = $derived(design.factors.findLast(({ values }) => values.length <= MAX_CURVES));
   const total = $derived(runCount(design));
   const varying = $derived(
     measures.filter((name) => runs.some(({ numbers }) => numbers[name] !== runs[0]!.numbers[name])),
   );
-  const OF_CLIENTS = ["success", "failure", "timeout", "unanswered", "reads", "stale"];
-  const hasClients = $derived(runs.some(({ numbers }) => OF_CLIENTS.some((name) => numbers[name])));
+  const CLIENT_MEASURES = ["success", "failure", "timeout", "unanswered", "reads", "stale"];
+  const hasClients = $derived(runs.some(({ numbers }) => CLIENT_MEASURES.some((name) => numbers[name])));
   const constant = $derived(
     measures.filter(
       (name) =>
-        (hasClients || !OF_CLIENTS.includes(name)) && !varying.includes(name) && runs[0]!.numbers[name] !== null,
+        (hasClients || !CLIENT_MEASURES.includes(name)) && !varying.includes(name) && runs[0]!.numbers[name] !== null,
     ),
   );
-  const idle = $derived(runs.length === total ? design.factors.filter((factor) => hasNoEffect(runs, factor)) : []);
+  const ineffectiveFactors = $derived(
+    runs.length === total ? design.factors.filter((factor) => hasNoEffect(runs, factor)) : [],
+  );
   const concluded = $derived(runs.length === total ? conclusions(runs, design.factors, measures) : []);
   const x = $derived(axes.x || varying[0]!);
   const y = $derived(
     axes.y || (["false_suspicions", "latency"].find((name) => varying.indexOf(name) > 0) ?? varying[1]!),
   );
 
-  const figure = (value: number | null | undefined) => value?.toLocaleString("en", { maximumFractionDigits: 2 }) ?? "–";
+  const formatNumber = (value: number | null | undefined) =>
+    value?.toLocaleString("en", { maximumFractionDigits: 2 }) ?? "–";
   const onpick = (_: number, { run }: RunPoint) => experiment.open(run);
   const COLUMNS: Column<RunPoint>[] = [
     { title: "Values", kind: "head", text: ({ run }) => valuesText(run), open: ({ run }) => experiment.open(run) },
-    { title: "Mean", kind: "number", text: ({ y }) => figure(y) },
-    { title: "From", kind: "number", text: ({ low }) => figure(low) },
-    { title: "To", kind: "number", text: ({ high }) => figure(high) },
+    { title: "Mean", kind: "number", text: ({ y }) => formatNumber(y) },
+    { title: "From", kind: "number", text: ({ low }) => formatNumber(low) },
+    { title: "To", kind: "number", text: ({ high }) => formatNumber(high) },
   ];
 </script>
 
@@ -60,7 +63,7 @@
   <label>
     {label}
     <select {value} onchange={(event) => (axes[name] = event.currentTarget.value)}>
-      {#each varying as one (one)}<option value={one}>{measureTitle(one)}</option>{/each}
+      {#each varying as measure (measure)}<option value={measure}>{measureTitle(measure)}</option>{/each}
     </select>
   </label>
 {/snippet}
@@ -71,8 +74,9 @@
   {#if runs.length || !error}
     <div class="apart">
       <h2 aria-live="polite" aria-busy={isRunning}>
-        {runs.length === total ? "" : `${isRunning ? "" : "Stopped after "}${figure(runs.length)} of `}{figure(total)} runs
-        of {design.name}
+        {runs.length === total
+          ? ""
+          : `${isRunning ? "" : "Stopped after "}${formatNumber(runs.length)} of `}{formatNumber(total)} runs of {design.name}
       </h2>
       <div class="row">
         {#if isRunning}<progress aria-label="Runs" max={total} value={runs.length}></progress><button
@@ -100,13 +104,13 @@
       Means over the seeds, with 95 % confidence intervals. Click a point to watch the run that is closest to it.
     </p>
   {/if}
-  {#each idle as { setting } (setting)}<p class="notice doubtful">
+  {#each ineffectiveFactors as { setting } (setting)}<p class="notice doubtful">
       In this scenario these values of {settingTitle(setting)} change none of the measures.
     </p>{/each}
   <div class="charts">
     {#each varying as name (name)}
       {@const curves = meanCurves(runs, design.factors, name)}
-      {@const without = runs.filter(({ numbers }) => numbers[name] === null).length}
+      {@const missingCount = runs.filter(({ numbers }) => numbers[name] === null).length}
       <div class="box chart">
         {#if asTables}
           <Table caption={measureTitle(name)} columns={COLUMNS} rows={curves.flatMap(({ points }) => points)} />
@@ -120,8 +124,8 @@
             {onpick}
           />
         {/if}
-        {#if without}<p class="doubtful small">
-            It never happened in {figure(without)} of the runs, which are left out.
+        {#if missingCount}<p class="doubtful small">
+            It never happened in {formatNumber(missingCount)} of the runs, which are left out.
           </p>{/if}
       </div>
     {/each}
@@ -129,8 +133,8 @@
       <div class="box chart every">
         <Chart
           title="Every run: {measureTitle(y).toLowerCase()}"
-          curves={scatter(runs, colors, x, y)}
-          legendTitle={colors && settingTitle(colors.setting)}
+          curves={scatter(runs, colorFactor, x, y)}
+          legendTitle={colorFactor && settingTitle(colorFactor.setting)}
           xTitle={measureTitle(x)}
           {onpick}
         />
@@ -141,7 +145,7 @@
   {#if constant.length}
     <p class="quiet">
       The same in every run: {constant
-        .map((name) => `${measureTitle(name).toLowerCase()} ${figure(runs[0]!.numbers[name])}`)
+        .map((name) => `${measureTitle(name).toLowerCase()} ${formatNumber(runs[0]!.numbers[name])}`)
         .join(", ")}.
     </p>
   {/if}

@@ -17,17 +17,20 @@ const MAX_NAMED = 3;
  * If the seed has no effect, the intervals have width 0, and any tiny change would otherwise count.
  */
 const MIN_CHANGE = 0.005;
+/** The tolerance for floating-point errors when intervals are compared. */
+const EPSILON = 1e-9;
+const MAX_DECIMALS = 20;
 
 /** Put a title's first letter in lower case, unless it starts a name in capitals such as `T_FAIL`. */
 const lower = (title: string) => title.replace(/^[A-Z](?=[a-z])/, (first) => first.toLowerCase());
 
 /** Format two different means with enough decimal places to tell them apart. */
-function figures(...means: [number, number]): string[] {
+function formatMeans(...means: [number, number]): string[] {
   for (let digits = 1; ; digits++) {
     const texts = means.map((mean) =>
       mean.toLocaleString("en", { maximumFractionDigits: mean >= 100 ? digits - 1 : digits }),
     );
-    if (texts[0] !== texts[1] || digits === 20) return texts;
+    if (texts[0] !== texts[1] || digits === MAX_DECIMALS) return texts;
   }
 }
 
@@ -36,14 +39,15 @@ function figures(...means: [number, number]): string[] {
  *
  * Returns a list with one phrase. The list is empty if the change is not significant, or if any run lacks the measure.
  */
-function change(measure: string, ...groups: (readonly MeasuredRun[])[]): string[] {
+function describeChange(measure: string, ...groups: (readonly MeasuredRun[])[]): string[] {
   if (groups.flat().some(({ numbers }) => numbers[measure] == null)) return [];
   const [before, after] = groups.map((runs) => estimate(runs.map(({ numbers }) => numbers[measure]!)));
-  const way = after!.low! > before!.high! + 1e-9 ? "rise" : after!.high! < before!.low! - 1e-9 ? "fall" : null;
+  const direction =
+    after!.low! > before!.high! + EPSILON ? "rise" : after!.high! < before!.low! - EPSILON ? "fall" : null;
   const means: [number, number] = [before!.y, after!.y];
-  if (!way || Math.abs(means[1] - means[0]) < MIN_CHANGE * Math.max(...means.map(Math.abs))) return [];
-  const [from, to] = figures(...means);
-  return [`${lower(measureTitle(measure))} ${way} from ${from} to ${to}`];
+  if (!direction || Math.abs(means[1] - means[0]) < MIN_CHANGE * Math.max(...means.map(Math.abs))) return [];
+  const [from, to] = formatMeans(...means);
+  return [`${lower(measureTitle(measure))} ${direction} from ${from} to ${to}`];
 }
 
 /**
@@ -55,21 +59,21 @@ function change(measure: string, ...groups: (readonly MeasuredRun[])[]): string[
  * @param measures The names of the measures to compare, the most important first.
  */
 export function conclusions(
-  all: readonly MeasuredRun[],
+  allRuns: readonly MeasuredRun[],
   [first, second]: readonly Factor[],
   measures: readonly string[],
 ): string[] {
   if (first!.values.length < 2) return [];
-  const curves = split(all, second).map(({ name, runs }) => ({ name, groups: split(runs, first) }));
+  const curves = split(allRuns, second).map(({ name, runs }) => ({ name, groups: split(runs, first) }));
   if (curves.some(({ groups }) => groups.some(({ runs }) => runs.length < MIN_SEEDS)))
     return [`A conclusion needs at least ${MIN_SEEDS} seeds for each point.`];
   return curves.map(({ name, groups }) => {
     const [from, to] = [groups[0]!, groups.at(-1)!];
     const where = second ? ` and ${name} for ${lower(settingTitle(second.setting))}` : "";
     const compared = `With ${to.name} instead of ${from.name} for ${lower(settingTitle(first!.setting))}${where}`;
-    const changes = measures.flatMap((measure) => change(measure, from.runs, to.runs));
+    const changes = measures.flatMap((measure) => describeChange(measure, from.runs, to.runs));
     if (!changes.length) return `${compared}, these runs show no clear difference.`;
-    const more = changes.length - MAX_NAMED;
-    return `${compared}, ${joinWords(changes.slice(0, MAX_NAMED))}${more > 0 ? `; the charts show ${more} more` : ""}.`;
+    const unnamedCount = changes.length - MAX_NAMED;
+    return `${compared}, ${joinWords(changes.slice(0, MAX_NAMED))}${unnamedCount > 0 ? `; the charts show ${unnamedCount} more` : ""}.`;
   });
 }

@@ -29,9 +29,9 @@ const studentT = (degrees: number): number =>
  */
 export function estimate(numbers: readonly number[]): Pick<ChartPoint, "y" | "low" | "high"> {
   const n = numbers.length;
-  const y = numbers.reduce((sum, one) => sum + one, 0) / n;
+  const y = numbers.reduce((sum, value) => sum + value, 0) / n;
   if (n < 2) return { y };
-  const margin = studentT(n - 1) * Math.sqrt(numbers.reduce((sum, one) => sum + (one - y) ** 2, 0) / (n - 1) / n);
+  const margin = studentT(n - 1) * Math.sqrt(numbers.reduce((sum, value) => sum + (value - y) ** 2, 0) / (n - 1) / n);
   return { y, low: Math.max(0, y - margin), high: y + margin };
 }
 
@@ -49,7 +49,7 @@ export const split = (runs: readonly MeasuredRun[], factor?: Factor) =>
     runs: runs.filter(({ values }) => values[factor.setting] === value),
   })) ?? [{ name: "", runs }];
 
-const having = (runs: readonly MeasuredRun[], ...measures: string[]) =>
+const runsWithMeasures = (runs: readonly MeasuredRun[], ...measures: string[]) =>
   runs.filter(({ numbers }) => measures.every((name) => numbers[name] != null));
 
 /**
@@ -58,18 +58,20 @@ const having = (runs: readonly MeasuredRun[], ...measures: string[]) =>
  * Each point links to the run that is closest to its mean. Runs that lack the measure are left out.
  */
 export function meanCurves(
-  all: readonly MeasuredRun[],
+  allRuns: readonly MeasuredRun[],
   [first, second]: readonly Factor[],
   measure: string,
 ): ChartCurve<RunPoint>[] {
-  const of = (run: MeasuredRun) => run.numbers[measure]!;
-  return split(all, second).map((curve) => ({
+  const measured = (run: MeasuredRun) => run.numbers[measure]!;
+  return split(allRuns, second).map((curve) => ({
     name: curve.name,
     points: split(curve.runs, first).flatMap((group, i) => {
-      const runs = having(group.runs, measure);
+      const runs = runsWithMeasures(group.runs, measure);
       if (!runs.length) return [];
-      const mean = estimate(runs.map(of));
-      const run = runs.reduce((best, one) => (Math.abs(of(one) - mean.y) < Math.abs(of(best) - mean.y) ? one : best));
+      const mean = estimate(runs.map(measured));
+      const run = runs.reduce((best, candidate) =>
+        Math.abs(measured(candidate) - mean.y) < Math.abs(measured(best) - mean.y) ? candidate : best,
+      );
       return [
         {
           ...mean,
@@ -88,12 +90,12 @@ export function meanCurves(
  * @param colors The setting whose values each get their own colour, if any.
  */
 export const scatter = (
-  all: readonly MeasuredRun[],
+  allRuns: readonly MeasuredRun[],
   colors: Factor | undefined,
   x: string,
   y: string,
 ): ChartCurve<RunPoint>[] =>
-  split(having(all, x, y), colors).map(({ name, runs }) => ({
+  split(runsWithMeasures(allRuns, x, y), colors).map(({ name, runs }) => ({
     name,
     points: [],
     dots: runs.map((run) => ({ x: +run.numbers[x]!.toFixed(2), y: run.numbers[y]!, run, label: runLabel(run) })),

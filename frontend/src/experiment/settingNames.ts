@@ -1,6 +1,6 @@
 /** Readable titles for the settings of a scenario. */
 
-const WORDS: Readonly<Record<string, string>> = {
+const TITLES: Readonly<Record<string, string>> = {
   MAX_NNB: "Peers",
   SINGLE_FAILURE: "One crash or many",
   DROP_MSG: "Message loss on or off",
@@ -24,4 +24,4 @@ const WORDS: Readonly<Record<string, string>> = {
 };
 
 /** Return a setting's title, such as "Peers (MAX_NNB)" for `MAX_NNB`. A key without a title is returned unchanged. */
-export const settingTitle = (key: string): string => (key in WORDS ? `${WORDS[key]} (${key})` : key);
+export const settingTitle = (key: string): string => (key in TITLES ? `${TITLES[key]} (${key})` : key);

@@ -2,7 +2,11 @@
 import type { NodeSetting } from "../wire";
 
 /** The maximum number of values of the first and of the second setting. More would make the charts unreadable. */
-export const MAX_VALUES = [30, 6] as const;
+const MAX_POINTS = 30;
+export const MAX_CURVES = 6;
+export const MAX_VALUES = [MAX_POINTS, MAX_CURVES] as const;
+/** The tolerance for floating-point errors, so that a range such as `0 to 0.6 by 0.2` includes its end. */
+const EPSILON = 1e-9;
 
 const NUMBER = String.raw`(\d*\.?\d+)`;
 const RANGE = new RegExp(String.raw`${NUMBER}\s*(?:to|\.{2,3}|[-–…])\s*${NUMBER}(?:\s*(?:by|step)\s*${NUMBER})?`, "gi");
@@ -15,26 +19,27 @@ const RANGE = new RegExp(String.raw`${NUMBER}\s*(?:to|\.{2,3}|[-–…])\s*${NUM
  * to upper case.
  * @throws RangeError with a message for the user, if the list is invalid, empty or too long.
  */
-export function parseValues(text: string, most: number, keepsCase = false): string[] {
+export function parseValues(text: string, maxCount: number, keepsCase = false): string[] {
   if (/(?<![\d.,])0,\d+(?![\d.]|,\d)/.test(text))
     throw new RangeError("Write a fraction with a point, as in 0.1, and a list with blanks, as in 0, 1.");
-  const listed = text.normalize("NFKC").replace(RANGE, (range, from: string, to: string, by?: string) => {
+  const expanded = text.normalize("NFKC").replace(RANGE, (range, from: string, to: string, by?: string) => {
     const step = Number(by ?? 1);
-    const count = Math.floor((+to - +from) / step + 1e-9) + 1;
+    const count = Math.floor((+to - +from) / step + EPSILON) + 1;
     if (!step || count < 2)
       throw new RangeError(`“${range}” is no range; write for example 2 to 10, or 0 to 0.5 by 0.1.`);
-    return Array.from({ length: Math.min(count, most + 1) }, (_, i) => Number((+from + i * step).toPrecision(12))).join(
-      " ",
-    );
+    return Array.from({ length: Math.min(count, maxCount + 1) }, (_, i) =>
+      Number((+from + i * step).toPrecision(12)),
+    ).join(" ");
   });
-  const words = listed
+  const words = expanded
     .replace(/\s+%/g, "%")
     .split(/[\s,;[\]]+/)
     .filter(Boolean);
   const values = [
     ...new Set(words.map((word) => (!isNaN(+word) ? String(+word) : keepsCase ? word : word.toUpperCase()))),
   ];
-  if (!values.length || values.length > most) throw new RangeError(`Give 1 to ${most} values, such as 2, 4, 8.`);
+  if (!values.length || values.length > maxCount)
+    throw new RangeError(`Give 1 to ${maxCount} values, such as 2, 4, 8.`);
   return areNumbers(values) ? values.sort((a, b) => +a - +b) : values;
 }
 

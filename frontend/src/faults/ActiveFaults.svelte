@@ -10,18 +10,18 @@
   /**
    * `HEAL` ends all faults at once. With several faults, it therefore gets one shared button instead of one per fault.
    */
-  const several = $derived(run.faults.length > 1);
+  const hasSeveral = $derived(run.faults.length > 1);
   const duration = ({ since, until }: FaultView) => `since tick ${since}${until === null ? "" : `, until ${until}`}`;
 </script>
 
-{#snippet end(line: string, name: string, words: string)}
+{#snippet end(line: string, name: string, text: string)}
   <button
     disabled={run.disabledReason !== null}
     title="AT {run.cursor} {line}"
     aria-label={name}
     onclick={() => run.act(line)}
   >
-    {words}
+    {text}
   </button>
 {/snippet}
 
@@ -33,11 +33,11 @@
         <li title={fault.line}>
           <FaultIcon does={fault.does} />
           <span class="sentence small">{fault.says}, <span class="quiet">{duration(fault)}</span></span>
-          {#if fault.ends !== HEAL || !several}{@render end(fault.ends, `End: ${fault.says}`, "End")}{/if}
+          {#if fault.ends !== HEAL || !hasSeveral}{@render end(fault.ends, `End: ${fault.says}`, "End")}{/if}
         </li>
       {/each}
     </ul>
-    {#if several}{@render end(HEAL, "Heal: end all", "Heal: end all")}{/if}
+    {#if hasSeveral}{@render end(HEAL, "Heal: end all", "Heal: end all")}{/if}
   </section>
 {/if}
 

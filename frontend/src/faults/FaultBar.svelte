@@ -12,7 +12,7 @@
   /**
    * The faults that last until they are ended. Each has one button, which starts the fault or ends it if it is active.
    */
-  const lasting = $derived([
+  const lastingFaults = $derived([
     {
       line: "PARTITION HALVES",
       fewest: 2,
@@ -28,19 +28,19 @@
       active: run.faults.find(({ does }) => does === "loses"),
     },
   ]);
-  const endsOthers = (one: FaultView) => run.faults.some((other) => other !== one && other.ends === one.ends);
-  const members = $derived(run.shown!.peers.filter(({ state }) => state === "member").length);
+  const endsOthers = (fault: FaultView) => run.faults.some((other) => other !== fault && other.ends === fault.ends);
+  const memberCount = $derived(run.shown!.peers.filter(({ state }) => state === "member").length);
   /** Return why a fault that needs `fewest` live members cannot be injected at the cursor, or null if it can. */
-  const obstacle = (fewest: number): string | null =>
+  const findObstacle = (fewest: number): string | null =>
     run.disabledReason ??
-    (members < fewest ? `This needs ${plural(fewest, "live member")}, and the group has ${members}.` : null);
+    (memberCount < fewest ? `This needs ${plural(fewest, "live member")}, and the group has ${memberCount}.` : null);
 
   async function toggle(index: number) {
-    const clicked = lasting[index]!.active?.ends;
+    const clicked = lastingFaults[index]!.active?.ends;
     await run.catchUp();
-    const { line, fewest, active } = lasting[index]!;
+    const { line, fewest, active } = lastingFaults[index]!;
     // Act only if the button still has the meaning that it had when it was clicked.
-    if (active?.ends === clicked && !obstacle(active ? 0 : fewest)) void run.act(clicked ?? line);
+    if (active?.ends === clicked && !findObstacle(active ? 0 : fewest)) void run.act(clicked ?? line);
   }
 
   async function crash() {
@@ -54,14 +54,14 @@
 
 <div class="row small" role="group" aria-label="Break it">
   <button
-    disabled={obstacle(1) !== null}
-    title={obstacle(1) ?? "The selected peer, else a replica of the key that the ring follows"}
+    disabled={findObstacle(1) !== null}
+    title={findObstacle(1) ?? "The selected peer, else a replica of the key that the ring follows"}
     onclick={crash}
   >
     Crash a peer
   </button>
-  {#each lasting as { line, fewest, start, end, active }, index (line)}
-    {@const reason = obstacle(active ? 0 : fewest)}
+  {#each lastingFaults as { line, fewest, start, end, active }, index (line)}
+    {@const reason = findObstacle(active ? 0 : fewest)}
     <button
       class:active
       disabled={reason !== null}

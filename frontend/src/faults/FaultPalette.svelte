@@ -12,16 +12,16 @@
 
   let { run }: { run: Run } = $props();
 
-  let words = $state("");
-  let all = $state(false);
+  let query = $state("");
+  let showsAll = $state(false);
   let list: HTMLElement | undefined = $state();
   let field: HTMLElement | undefined = $state();
 
   const offered = $derived(palette.faults.filter((fault) => isOffered(fault, run)));
   const common = $derived(offered.filter(({ name }) => COMMON_FAULTS.includes(name)));
-  const hits = $derived(all ? filterFaults(offered, words) : common);
+  const hits = $derived(showsAll ? filterFaults(offered, query) : common);
   const groups = $derived(
-    all ? [hits.filter(({ on }) => on === "peers"), hits.filter(({ on }) => on === "network")] : [hits],
+    showsAll ? [hits.filter(({ on }) => on === "peers"), hits.filter(({ on }) => on === "network")] : [hits],
   );
   const NAMES = { peers: "Peers", network: "Network" };
   /** The only fault that the Tab key stops at: the open fault, or else the first. Arrow keys reach the others. */
@@ -40,19 +40,19 @@
   /** Show the form of a fault that was chosen elsewhere on the page, and focus it. */
   async function reveal() {
     palette.revealRequested = false;
-    words = "";
-    all ||= !common.some(({ name }) => name === palette.chosen);
+    query = "";
+    showsAll ||= !common.some(({ name }) => name === palette.chosen);
     await tick();
     const form = list?.querySelector("form");
     form?.scrollIntoView({ block: "nearest" });
     form?.querySelector<HTMLElement>("input, button")?.focus({ preventScroll: true });
   }
 
-  async function showAll() {
-    all = !all;
-    words = "";
+  async function toggleShowAll() {
+    showsAll = !showsAll;
+    query = "";
     await tick();
-    if (all) field?.focus();
+    if (showsAll) field?.focus();
   }
 
   async function toggle({ name }: FaultForm) {
@@ -66,14 +66,14 @@
   function moveByKey(event: KeyboardEvent) {
     const step = event.shiftKey ? 0 : { ArrowDown: 1, ArrowUp: -1 }[event.key];
     const buttons = [...list!.querySelectorAll<HTMLElement>("[data-fault]")];
-    const at = buttons.indexOf(event.target as HTMLElement);
-    if (!step || at < 0) return;
+    const index = buttons.indexOf(event.target as HTMLElement);
+    if (!step || index < 0) return;
     event.preventDefault();
-    buttons[(at + step + buttons.length) % buttons.length]!.focus();
+    buttons[(index + step + buttons.length) % buttons.length]!.focus();
   }
 
   /** Handle a key press in the search field. Arrow Down moves to the list, and Enter also opens the first match. */
-  function search(event: KeyboardEvent) {
+  function onSearchKey(event: KeyboardEvent) {
     if (event.key !== "Enter" && event.key !== "ArrowDown") return;
     event.preventDefault();
     if (event.key === "Enter" && hits[0] && palette.chosen !== hits[0].name) void toggle(hits[0]);
@@ -85,22 +85,22 @@
   <p class="small">The faults could not be loaded: {palette.problem.detail}</p>
   <button onclick={() => palette.load()}>Try again</button>
 {:else}
-  {#if all}
+  {#if showsAll}
     <input
       type="search"
       placeholder="Find a fault: cut, slow, disk …"
       aria-label="Find a fault"
       bind:this={field}
-      bind:value={words}
-      onkeydown={search}
+      bind:value={query}
+      onkeydown={onSearchKey}
     />
   {/if}
   <!-- svelte-ignore a11y_no_static_element_interactions -->
   <div class="list" bind:this={list} onkeydown={moveByKey}>
     {#each groups as faults, i (i)}
       {#if faults.length}
-        {@const name = all ? NAMES[faults[0]!.on] : "Common faults"}
-        {#if all}<h3>{name}</h3>{/if}
+        {@const name = showsAll ? NAMES[faults[0]!.on] : "Common faults"}
+        {#if showsAll}<h3>{name}</h3>{/if}
         <ul aria-label={name}>
           {#each faults as fault (fault.name)}
             {@const open = palette.chosen === fault.name}
@@ -120,11 +120,11 @@
         </ul>
       {/if}
     {/each}
-    {#if all && !hits.length}<p class="quiet small">No fault matches.</p>{/if}
+    {#if showsAll && !hits.length}<p class="quiet small">No fault matches.</p>{/if}
   </div>
   {#if offered.length}
-    <button class="link" aria-expanded={all} onclick={showAll}>
-      {all ? "Only common faults" : `${offered.length - common.length} more faults …`}
+    <button class="link" aria-expanded={showsAll} onclick={toggleShowAll}>
+      {showsAll ? "Only common faults" : `${offered.length - common.length} more faults …`}
     </button>
   {/if}
 {/if}

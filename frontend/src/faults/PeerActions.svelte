@@ -11,7 +11,7 @@
 
   const actions = $derived(peerActions(view, run.hasDisks, Boolean(run.node?.tick_ms)));
   /** Faults of a peer or its links. Choosing one opens its form with the peer filled in. */
-  const others = $derived(
+  const menuFaults = $derived(
     palette.faults.filter(
       (fault) =>
         isOffered(fault, run) &&
@@ -48,11 +48,11 @@
   {/each}
   <select
     aria-label="More faults for peer {view.peer}"
-    disabled={!others.length || run.disabledReason !== null}
+    disabled={!menuFaults.length || run.disabledReason !== null}
     onchange={choose}
   >
     <option value="">More</option>
-    {#each others as fault (fault.name)}<option value={fault.name}>{fault.title}</option>{/each}
+    {#each menuFaults as fault (fault.name)}<option value={fault.name}>{fault.title}</option>{/each}
   </select>
 </div>
 

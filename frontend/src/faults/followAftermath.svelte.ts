@@ -10,7 +10,8 @@ import { checksOf, scoreOf, whyCheck } from "../run/results";
 import type { Run } from "../run/run.svelte";
 import type { Lane } from "../wire";
 
-const HARMFUL: readonly Lane[] = ["unserved", "property", "error"];
+const HARMFUL_LANES: readonly Lane[] = ["unserved", "property", "error"];
+const COMPARE_INTERVAL_MS = 1000;
 
 /** The sentence and its status. `why` is the "Why?" query for the first check that failed because of the faults. */
 type Aftermath = ReturnType<typeof describeAftermath> & { readonly isOver: boolean; readonly why: string | undefined };
@@ -29,7 +30,7 @@ export function followAftermath(run: Run): () => Aftermath | null {
    */
   const compared = new LatestQuery(
     async (query, signal) => ({ query, ...(await run.source.fetch("without", query, signal)) }),
-    { interval: 1000 },
+    { interval: COMPARE_INTERVAL_MS },
   );
   onDestroy(() => compared.close());
 
@@ -45,28 +46,30 @@ export function followAftermath(run: Run): () => Aftermath | null {
       : null,
   );
   /** A fingerprint that changes whenever a check fails or another problem occurs, which the faults may have caused. */
-  const trouble = $derived(
+  const fingerprint = $derived(
     [
       grade?.failed.length && scoreOf(run.grade)?.open,
       grade?.failed.length,
       run.isAtFailedCheck,
-      run.marks.findLast(({ lane, tick }) => tick < now && HARMFUL.includes(lane))?.tick,
+      run.marks.findLast(({ lane, tick }) => tick < now && HARMFUL_LANES.includes(lane))?.tick,
     ].join(),
   );
   const last = $derived(intervention?.last ?? null);
   /** The fingerprint at the time of each query. A response stays valid until the fingerprint or the faults change. */
-  const troubleOf = new Map<string, string>();
+  const fingerprintByQuery = new Map<string, string>();
   $effect(() => {
     if (last === null || !run.canAnswer("without")) return;
     const query = `since=${first}&tick=${untrack(() => (run.isAtFailedCheck ? run.end : now))}`;
-    troubleOf.set(query, `${first} ${last} ${trouble}`);
+    fingerprintByQuery.set(query, `${first} ${last} ${fingerprint}`);
     compared.request(query);
   });
   const comparison = $derived(
-    compared.answer && troubleOf.get(compared.answer.query) === `${first} ${last} ${trouble}` ? compared.answer : null,
+    compared.answer && fingerprintByQuery.get(compared.answer.query) === `${first} ${last} ${fingerprint}`
+      ? compared.answer
+      : null,
   );
 
-  const told = $derived.by(() => {
+  const aftermath = $derived.by(() => {
     if (!intervention) return null;
     const { marks, properties } = run;
     const isOver = settled !== null;
@@ -87,5 +90,5 @@ export function followAftermath(run: Run): () => Aftermath | null {
     const aside = isAfterGrade && run.isGraded ? " The grade was final before that." : "";
     return { text: text + aside, isBad, isOver, why: lost && whyCheck(lost, run.keptGrade?.tick) };
   });
-  return () => told;
+  return () => aftermath;
 }

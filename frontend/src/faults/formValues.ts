@@ -80,7 +80,7 @@ export function lineOf(fault: FaultForm, values: FormValues): string {
 // --- validation ---
 
 /** Maps the keyword for one end of a network link to the keyword for the other end. */
-const SIDES: Readonly<Record<string, string>> = { FROM: "TO", TO: "FROM", BETWEEN: "AND", AND: "BETWEEN" };
+const OPPOSITE_KEYWORDS: Readonly<Record<string, string>> = { FROM: "TO", TO: "FROM", BETWEEN: "AND", AND: "BETWEEN" };
 
 /** Return an error message for each invalid field, by field name. The result is empty if the form is valid. */
 export function validateForm(
@@ -92,10 +92,12 @@ export function validateForm(
   return Object.fromEntries(
     fault.fields.flatMap((field) => {
       const text = entered(field);
-      const { fits, needed } = ruleOf(field, text, context);
+      const { fits, needed } = checkField(field, text, context);
       if (text) return fits || isOtherSpelling(field, text) ? [] : [[field.name, needed]];
       if (!field.optional) return [[field.name, field.example ? `Required, such as ${field.example}` : "Required"]];
-      const otherSide = fault.fields.find(({ kind, before }) => kind === "peers" && before === SIDES[field.before]);
+      const otherSide = fault.fields.find(
+        ({ kind, before }) => kind === "peers" && before === OPPOSITE_KEYWORDS[field.before],
+      );
       return entered(otherSide) ? [[field.name, "Enter both sides, or neither"]] : [];
     }),
   );
@@ -110,7 +112,7 @@ function isOtherSpelling({ kind }: FaultField, text: string): boolean {
 }
 
 /** Return whether `text` is valid for the field (`fits`), and a message that describes valid input (`needed`). */
-function ruleOf(
+function checkField(
   { kind }: FaultField,
   text: string,
   { peers, tick, ticks }: FormContext,
@@ -171,6 +173,11 @@ function areGroups(text: string, size: number): boolean {
 
 // --- defaults ---
 
+/** The default duration of a fault that needs an end tick. */
+const DEFAULT_DURATION_TICKS = 50;
+/** The peer that the examples use. */
+const EXAMPLE_PEER = 3;
+
 /**
  * Return the initial text of each field in a fault's form.
  *
@@ -193,18 +200,18 @@ function defaultOf(field: FaultField, context: FormContext): string {
   if (field.kind === "newcomer") return String(context.peers.length + 1);
   if (field.kind === "message" && context.messages) return context.messages[0] ?? "";
   if (field.kind === "groups") return splitInHalves(context.peers) || field.example;
-  if (field.kind === "until") return String(Math.min(context.tick + 50, context.ticks));
-  return ruleOf(field, field.example, context).fits ? field.example : "";
+  if (field.kind === "until") return String(Math.min(context.tick + DEFAULT_DURATION_TICKS, context.ticks));
+  return checkField(field, field.example, context).fits ? field.example : "";
 }
 
 /**
  * Return a crashed peer for a fault that restarts or forgets one, and otherwise a live member. Prefers `EXAMPLE_PEER`.
  */
 function defaultPeer(fault: FaultForm, { peers }: FormContext): number | "" {
-  const fit = peers.filter(
+  const candidates = peers.filter(
     ({ state }) => state === (fault.does === "starts" || fault.words === "FORGET" ? "failed" : "member"),
   );
-  return (fit.find(({ peer }) => peer === 3) ?? fit[0])?.peer ?? "";
+  return (candidates.find(({ peer }) => peer === EXAMPLE_PEER) ?? candidates[0])?.peer ?? "";
 }
 
 /**
@@ -248,8 +255,10 @@ export function chooseVictim(
 
 /** Split the live members into two halves, written like "1-5 | 6-10". Returns "" if there are fewer than two. */
 export function splitInHalves(peers: readonly PeerView[]): string {
-  const up = peers.filter(({ state }) => state === "member").map(({ peer }) => peer);
-  const middle = Math.ceil(up.length / 2);
+  const members = peers.filter(({ state }) => state === "member").map(({ peer }) => peer);
+  const middle = Math.ceil(members.length / 2);
   const span = (first?: number, last?: number) => (first === last ? `${first}` : `${first}-${last}`);
-  return up.length > 1 ? `${span(up[0], up[middle - 1])} | ${span(up[middle], up.at(-1))}` : "";
+  return members.length > 1
+    ? `${span(members[0], members[middle - 1])} | ${span(members[middle], members.at(-1))}`
+    : "";
 }

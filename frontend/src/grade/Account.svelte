@@ -7,7 +7,7 @@
 
 {#if grading.problems?.length || grading.remarks?.length}
   <section class="stack" aria-label="Files and students">
-    {#each grading.problems ?? [] as problem, place (place)}<p class="notice bad wrap" role="alert">{problem}</p>{/each}
+    {#each grading.problems ?? [] as problem, index (index)}<p class="notice bad wrap" role="alert">{problem}</p>{/each}
     {#if grading.remarks?.length}<p class="quiet wrap">{grading.remarks.join(" ")}</p>{/if}
   </section>
 {/if}

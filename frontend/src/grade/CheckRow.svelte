@@ -13,10 +13,10 @@
   let { check, replay }: { check: Check; replay: string | null } = $props();
   let open = $state(untrack(() => check.passed === false));
   /** The line number at which the log viewer is open, or null if it is closed. */
-  let around: number | null = $state(null);
+  let viewedLine: number | null = $state(null);
 
   const { evidence, explanation } = $derived(check);
-  const ruling = $derived(verdict(check));
+  const status = $derived(verdict(check));
   /** The step of the course's read or update test that this check belongs to, such as "3.1". */
   const step = $derived(/^(?:read|update)\.([\d.]+)$/.exec(check.id)?.[1]);
   const selection: Selection | null = $derived.by(() => {
@@ -26,7 +26,7 @@
 </script>
 
 <VerdictRow
-  state={ruling}
+  state={status}
   name={check.title}
   heading
   data-check={check.id}
@@ -36,7 +36,7 @@
   {#snippet side()}
     <span>
       {#if step}<span class="quiet small step">step {step}</span>{/if}
-      <strong class={ruling === "failed" ? "bad" : ""}>{check.passed === null ? "–" : check.points}</strong>
+      <strong class={status === "failed" ? "bad" : ""}>{check.passed === null ? "–" : check.points}</strong>
       <span class="quiet">/ {check.max}</span>
     </span>
   {/snippet}
@@ -62,9 +62,9 @@
               {#if replay}
                 <button
                   class="link mono"
-                  aria-expanded={around === line}
+                  aria-expanded={viewedLine === line}
                   aria-label="Line {line}: show the log around it"
-                  onclick={() => (around = around === line ? null : line)}
+                  onclick={() => (viewedLine = viewedLine === line ? null : line)}
                 >
                   {line}
                 </button>
@@ -73,9 +73,14 @@
               {/if}
               <code class="wrap">{text}</code>
             </li>
-            {#if around === line && replay}
+            {#if viewedLine === line && replay}
               <li class="viewer">
-                <LogViewer {replay} {line} marked={evidence.map((one) => one.line)} onclose={() => (around = null)} />
+                <LogViewer
+                  {replay}
+                  {line}
+                  marked={evidence.map((entry) => entry.line)}
+                  onclose={() => (viewedLine = null)}
+                />
               </li>
             {/if}
           {/each}

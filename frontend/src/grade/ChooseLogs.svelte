@@ -6,10 +6,10 @@
   import { upload } from "./upload.svelte";
 
   let { primary = false }: { primary?: boolean } = $props();
-  const take = (files: readonly File[]) => void upload.start(chosenFiles(files));
+  const uploadFolder = (files: readonly File[]) => void upload.start(chosenFiles(files));
 </script>
 
 <div class="row">
   <ChooseFiles text="Choose logs or a zip" many {primary} onchoose={fileOpener.open} />
-  <ChooseFiles text="Choose a folder" label="Choose a folder of logs" folder onchoose={take} />
+  <ChooseFiles text="Choose a folder" label="Choose a folder of logs" folder onchoose={uploadFolder} />
 </div>

@@ -26,19 +26,19 @@
   const kinds = $derived(assignmentsIn(submissions));
   const rubrics = $derived(
     (["official", "strict"] as const).filter((rubric) =>
-      submissions.some((one) => kinds.some((kind) => sectionOf(one, kind, rubric))),
+      submissions.some((submission) => kinds.some((kind) => sectionOf(submission, kind, rubric))),
     ),
   );
   const rubric: Rubric = $derived(rubrics.find((name) => name === route.rubric) ?? rubrics[0] ?? "official");
   const found = $derived(filterSubmissions(submissions, route.words));
-  const broken = $derived(submissions.filter((one) => one.error).length);
+  const ungradedCount = $derived(submissions.filter((submission) => submission.error).length);
 </script>
 
 <div class="apart top">
   <div>
     <h1 class="headline">{plural(submissions.length, "submission")}</h1>
     {#if rules}<p class="quiet">{rules}</p>{/if}
-    {#if broken}<p class="quiet">{broken} of them could not be graded; see their rows.</p>{/if}
+    {#if ungradedCount}<p class="quiet">{ungradedCount} of them could not be graded; see their rows.</p>{/if}
   </div>
   <ChooseLogs />
 </div>

@@ -10,7 +10,9 @@
   }
   let { sheet, choose }: Props = $props();
 
-  const POINTS = String.raw`\s*\d{1,4}([.,]\d{1,2})?\s*`;
+  const POINTS_PATTERN = String.raw`\s*\d{1,4}([.,]\d{1,2})?\s*`;
+  /** The maximum points that the form shows if the mark sheet has none for the assignment. */
+  const DEFAULT_FULL_MARKS = 90;
   const corrections = $derived(sheet.choices.corrections);
   const kinds = $derived((["mp1", "mp2"] as const).filter((kind) => kind in sheet.maxima));
   const people = $derived([
@@ -26,21 +28,28 @@
   // The points are entered as text, because in some browsers a number field drops a decimal comma.
   let points = $state("");
   let reason = $state("");
-  const fullMarks = $derived(sheet.maxima[assignment ?? kinds[0] ?? "mp2"] ?? 90);
+  const fullMarks = $derived(sheet.maxima[assignment ?? kinds[0] ?? "mp2"] ?? DEFAULT_FULL_MARKS);
 
   async function add(event: SubmitEvent) {
     event.preventDefault();
     // Store the assignment, so that the correction is not applied to a later assignment by mistake. Only dropping the
     // course applies to all assignments.
-    const own = decision === "dropped" ? null : (assignment ?? kinds[0] ?? null);
-    const given = decision === "points" ? Number(points.replace(",", ".")) : decision;
-    const added = { student, assignment: own, points: given, reason };
-    const others = corrections.filter((one) => one.student !== student || one.assignment !== own);
+    const targetAssignment = decision === "dropped" ? null : (assignment ?? kinds[0] ?? null);
+    const newPoints = decision === "points" ? Number(points.replace(",", ".")) : decision;
+    const added = { student, assignment: targetAssignment, points: newPoints, reason };
+    const others = corrections.filter(
+      (correction) => correction.student !== student || correction.assignment !== targetAssignment,
+    );
     if (await choose({ corrections: [...others, added] })) [student, points, reason] = ["", "", ""];
   }
 
   function save() {
-    const rows = corrections.map((one) => [one.student, one.assignment, one.points, one.reason]);
+    const rows = corrections.map((correction) => [
+      correction.student,
+      correction.assignment,
+      correction.points,
+      correction.reason,
+    ]);
     download("corrections.csv", csvFile([["student", "assignment", "points", "reason"], ...rows]));
   }
 </script>
@@ -50,14 +59,15 @@
   <div class="stack">
     {#if corrections.length}
       <ul aria-label="Corrections">
-        {#each corrections as one, place (place)}
+        {#each corrections as correction, index (index)}
           <li class="apart">
             <span class="wrap">
-              {one.student}{one.assignment ? `, ${one.assignment.toUpperCase()}` : ""}: <b>{one.points}</b>. {one.reason}
+              {correction.student}{correction.assignment ? `, ${correction.assignment.toUpperCase()}` : ""}:
+              <b>{correction.points}</b>. {correction.reason}
             </span>
             <button
-              aria-label="Undo the correction for {one.student}"
-              onclick={() => choose({ corrections: corrections.filter((other) => other !== one) })}
+              aria-label="Undo the correction for {correction.student}"
+              onclick={() => choose({ corrections: corrections.filter((other) => other !== correction) })}
             >
               Undo
             </button>
@@ -69,7 +79,7 @@
       <label>
         Student
         <select bind:value={student} required>
-          {#each people as who (who)}<option>{who}</option>{/each}
+          {#each people as person (person)}<option>{person}</option>{/each}
         </select>
       </label>
       {#if kinds.length > 1}
@@ -94,7 +104,7 @@
           <input
             class="points"
             inputmode="decimal"
-            pattern={POINTS}
+            pattern={POINTS_PATTERN}
             title="Such as 67.5"
             bind:value={points}
             required

@@ -24,14 +24,14 @@
     "canvas.csv": "For Canvas",
     "moodle.csv": "For Moodle",
   };
-  const ofPrograms = $derived(!!grading.rules);
+  const isProgramGrading = $derived(!!grading.rules);
   const { sheet, exports = [] } = $derived(grading);
   const tables = $derived((grading.tables ?? []).filter((file) => !exports.some(({ form }) => file === `${form}.csv`)));
   const id = $derived(route.grading!);
-  const job = $derived(ofPrograms ? readProgramGrading(id) : null);
+  const job = $derived(isProgramGrading ? readProgramGrading(id) : null);
 
   const save = (file: string) =>
-    readReport(ofPrograms ? "grade-program" : "grade-log", id, file).then(
+    readReport(isProgramGrading ? "grade-program" : "grade-log", id, file).then(
       (content) => download(file, content),
       (error: Error) => showToast(error.message, "Not downloaded", "bad"),
     );
@@ -48,9 +48,9 @@
   }
 
   function saveLinks() {
-    const rows = submissions.map((one) => [
-      one.name,
-      new URL(formatUrl(submissionRoute(one, route)), location.href).href,
+    const rows = submissions.map((submission) => [
+      submission.name,
+      new URL(formatUrl(submissionRoute(submission, route)), location.href).href,
     ]);
     download("links.csv", csvFile([["student", "link"], ...rows]));
   }
@@ -68,15 +68,15 @@
   {/each}
   <Corrections {sheet} {choose} />
 {/if}
-{#await job then found}
-  {#if found?.book?.similar.length}
+{#await job then programGrading}
+  {#if programGrading?.book?.similar.length}
     <details>
-      <summary>Similar solutions ({found.book.similar.length})</summary>
+      <summary>Similar solutions ({programGrading.book.similar.length})</summary>
       <p class="quiet small">
         The share of the shorter solution that both have, without the template. It is no proof: read both.
       </p>
       <ul>
-        {#each found.book.similar as pair (pair)}<li class="wrap">
+        {#each programGrading.book.similar as pair (pair)}<li class="wrap">
             {Math.round(100 * pair.share)} %: {pair.first} and {pair.second}
           </li>{/each}
       </ul>

@@ -18,30 +18,33 @@
 
   let { route }: { route: GradeRoute } = $props();
 
+  const NOT_FOUND = 404;
   let grading = $state.raw<LogGrading | null>(null);
   let problem = $state.raw<Problem | null>(null);
-  const wanted = $derived(route.grading);
+  const gradingId = $derived(route.grading);
 
   $effect(() => {
-    const id = wanted;
+    const id = gradingId;
     problem = null;
-    const known = untrack(() => (upload.newest?.id === id ? upload.newest : null));
-    grading = known;
-    if (id === null || known) return;
+    const cached = untrack(() => (upload.newest?.id === id ? upload.newest : null));
+    grading = cached;
+    if (id === null || cached) return;
     readGrading(id).then(
-      (read) => id === wanted && (grading = read),
+      (loaded) => id === gradingId && (grading = loaded),
       (error: unknown) => {
         if (!(error instanceof ApiError)) throw error;
-        if (id !== wanted) return;
+        if (id !== gradingId) return;
         const { problem: reason } = error;
-        problem = reason.status === 404 ? { ...reason, title: "These logs have been deleted" } : reason;
+        problem = reason.status === NOT_FOUND ? { ...reason, title: "These logs have been deleted" } : reason;
       },
     );
   });
 
   const submissions = $derived(grading ? submissionsOf(grading.sets) : []);
   const chosen = $derived(
-    submissions.length === 1 ? submissions[0]! : (submissions.find((one) => one.number === route.submission) ?? null),
+    submissions.length === 1
+      ? submissions[0]!
+      : (submissions.find((submission) => submission.number === route.submission) ?? null),
   );
   $effect(() => {
     if (submissions.length > 1 && grading?.id === route.grading)
@@ -53,7 +56,7 @@
 <svelte:head><title>{title} · Ringscope</title></svelte:head>
 <Header />
 <main class="stack">
-  {#if wanted === null}
+  {#if gradingId === null}
     <section class="zone" aria-labelledby="zone-title">
       <h1 class="headline" id="zone-title">Grade a <code>dbg.log</code></h1>
       <p>

@@ -12,13 +12,13 @@
   }: { replay: string; line: number; marked: readonly number[]; onclose: () => void } = $props();
 
   /** The number of lines shown at first on each side of `line`. */
-  const AROUND = 12;
-  const MORE = 100;
+  const CONTEXT_LINES = 12;
+  const LINES_PER_CLICK = 100;
   /** The limit on the lines shown. Beyond it, loading more lines drops lines at the other end. */
   const MAX_LINES = 1_000;
 
-  let from = $state(untrack(() => Math.max(1, line - AROUND)));
-  let to = $state(untrack(() => line + AROUND));
+  let from = $state(untrack(() => Math.max(1, line - CONTEXT_LINES)));
+  let to = $state(untrack(() => line + CONTEXT_LINES));
   let shown = $state.raw<LogLines | null>(null);
   let problem = $state("");
   let box: HTMLElement | undefined = $state();
@@ -46,12 +46,12 @@
   });
 
   const end = $derived(shown ? shown.first + shown.lines.length - 1 : to);
-  const earlier = () => {
-    from = Math.max(1, from - MORE);
+  const loadEarlier = () => {
+    from = Math.max(1, from - LINES_PER_CLICK);
     to = Math.min(to, from + MAX_LINES);
   };
-  const later = () => {
-    to = end + MORE;
+  const loadLater = () => {
+    to = end + LINES_PER_CLICK;
     from = Math.max(from, to - MAX_LINES);
   };
 </script>
@@ -61,8 +61,8 @@
     <span class="quiet">
       {shown ? `Lines ${shown.first} to ${end} of ${shown.total.toLocaleString("en")}` : "Loading the log…"}
     </span>
-    <button class="small" disabled={from <= 1} onclick={earlier}>Earlier</button>
-    <button class="small" disabled={!shown || end >= shown.total} onclick={later}>Later</button>
+    <button class="small" disabled={from <= 1} onclick={loadEarlier}>Earlier</button>
+    <button class="small" disabled={!shown || end >= shown.total} onclick={loadLater}>Later</button>
     <button class="small" onclick={onclose}>Close</button>
   </div>
   {#if problem}

@@ -22,15 +22,15 @@
   } = $props();
 
   /** The number of checks listed until the user expands the list. */
-  const FEW = 5;
-  let table = $state(false);
-  let every = $state(false);
+  const COLLAPSED_CHECKS = 5;
+  let asTable = $state(false);
+  let isExpanded = $state(false);
 
   const name = $derived(`${ASSIGNMENTS[kind]}, ${rubric}`);
   const totals = $derived(
-    submissions.flatMap((one) => sectionOf(one, kind, rubric)?.total ?? []).sort((a, b) => a - b),
+    submissions.flatMap((submission) => sectionOf(submission, kind, rubric)?.total ?? []).sort((a, b) => a - b),
   );
-  const max = $derived(Math.max(...all.map((one) => sectionOf(one, kind, rubric)?.max ?? 0)));
+  const max = $derived(Math.max(...all.map((submission) => sectionOf(submission, kind, rubric)?.max ?? 0)));
   const bins = $derived(distribution(totals, max));
   const median = $derived(Math.round(50 * (totals[(totals.length - 1) >> 1]! + totals[totals.length >> 1]!)) / 100);
   const highest = $derived(Math.max(1, ...bins.map((bin) => bin.count)));
@@ -65,14 +65,14 @@
       </p>
       <button
         class="small"
-        aria-pressed={table}
+        aria-pressed={asTable}
         aria-label="Points as a table: {name}"
-        onclick={() => (table = !table)}
+        onclick={() => (asTable = !asTable)}
       >
         Table
       </button>
     </div>
-    {#if table}
+    {#if asTable}
       <Table caption="Points, {name}" quiet columns={POINTS} rows={bins} />
     {:else}
       <ol class="bars" aria-label="Points, {name}">
@@ -102,11 +102,11 @@
           { title: "Lost by", draw: by, kind: "number" },
           { title: "Points each", kind: "number", text: ({ mean }) => Number(mean.toFixed(1)) },
         ]}
-        rows={every ? checks : checks.slice(0, FEW)}
+        rows={isExpanded ? checks : checks.slice(0, COLLAPSED_CHECKS)}
       />
-      {#if checks.length > FEW}
-        <button class="link small" aria-expanded={every} onclick={() => (every = !every)}>
-          {every ? "Fewer" : plural(checks.length - FEW, "more check")}
+      {#if checks.length > COLLAPSED_CHECKS}
+        <button class="link small" aria-expanded={isExpanded} onclick={() => (isExpanded = !isExpanded)}>
+          {isExpanded ? "Fewer" : plural(checks.length - COLLAPSED_CHECKS, "more check")}
         </button>
       {/if}
     {:else}

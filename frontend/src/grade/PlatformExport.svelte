@@ -16,12 +16,14 @@
   let { table, sheet, choose, save }: Props = $props();
 
   const KINDS = ["mp1", "mp2"] as const;
-  const NEW = "new";
+  const NEW_COLUMN = "new";
+  /** A longer list of replaced grades starts collapsed. */
+  const MAX_EXPANDED_CHANGES = 10;
   const handedIn = $derived(KINDS.filter((kind) => kind in sheet.maxima));
   const exported = $derived(KINDS.filter((kind) => table.assignments.includes(kind)));
 
   function chooseColumn(kind: string, title: string) {
-    const others = sheet.choices.columns.filter((one) => /^mp[12]=/.test(one) && !one.startsWith(`${kind}=`));
+    const others = sheet.choices.columns.filter((column) => /^mp[12]=/.test(column) && !column.startsWith(`${kind}=`));
     choose({ columns: [...others, `${kind}=${title}`] });
   }
 
@@ -32,7 +34,7 @@
 
   function columnOf(kind: (typeof KINDS)[number]): string {
     const title = table.columns[kind];
-    return title === undefined ? "" : table.choices.includes(title) ? title : NEW;
+    return title === undefined ? "" : table.choices.includes(title) ? title : NEW_COLUMN;
   }
 </script>
 
@@ -58,7 +60,7 @@
           <select value={columnOf(kind)} onchange={(event) => chooseColumn(kind, event.currentTarget.value)}>
             <option value="" disabled>Choose one</option>
             {#each table.choices as title (title)}<option value={title}>{title}</option>{/each}
-            <option value={NEW}>A new column</option>
+            <option value={NEW_COLUMN}>A new column</option>
           </select>
         </label>
       {/each}
@@ -66,10 +68,10 @@
   {/if}
   {#if table.remarks.length}<p class="quiet wrap">{table.remarks.join(" ")}</p>{/if}
   {#if table.changes.length}
-    <details open={table.changes.length <= 10}>
+    <details open={table.changes.length <= MAX_EXPANDED_CHANGES}>
       <summary class="doubtful">This replaces {plural(table.changes.length, "grade")} in {table.platform}</summary>
       <ul>
-        {#each table.changes as { student, column, before, after }, place (place)}
+        {#each table.changes as { student, column, before, after }, index (index)}
           <li class="wrap">{student}{exported.length > 1 ? `, ${column}` : ""}: from {before} to <b>{after}</b></li>
         {/each}
       </ul>

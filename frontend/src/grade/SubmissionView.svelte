@@ -30,26 +30,31 @@
     rules,
   }: { submission: Submission; all: readonly Submission[]; route: GradeRoute; rules: string | null } = $props();
 
-  const graded = $derived((["official", "strict"] as const).filter((name) => pointsOf(submission, name) !== null));
-  const shown: Rubric = $derived(graded.find((name) => name === route.rubric) ?? graded[0] ?? "official");
+  const FIRST_SCENE = 1;
+  const gradedRubrics = $derived(
+    (["official", "strict"] as const).filter((name) => pointsOf(submission, name) !== null),
+  );
+  const shown: Rubric = $derived(gradedRubrics.find((name) => name === route.rubric) ?? gradedRubrics[0] ?? "official");
   const sets = $derived(
     ASSIGNMENT_IDS.flatMap((kind) => submission.sets.filter((set) => set.kind === kind && set[shown] && !set.error)),
   );
   /** The causes of lost points. Gradings stored by older releases do not have them. */
   const causes = $derived(sets.flatMap((set) => set.to_mend?.[shown] ?? []));
   const notes = $derived(submission.sets.flatMap((set) => (rules && set.error ? [] : set.notes)));
-  const compiler = $derived(submission.sets.flatMap((set) => (rules && set.error ? set.notes : [])));
+  const compilerOutput = $derived(submission.sets.flatMap((set) => (rules && set.error ? set.notes : [])));
   const isCorrected = $derived(submission.sets.some((set) => set.verdict?.id === "correction"));
   const logs = $derived(submission.sets.flatMap((set) => set.logs));
-  const only = $derived(!rules && all.length === 1 && logs.length === 1 ? logs[0]! : null);
+  const onlyLog = $derived(!rules && all.length === 1 && logs.length === 1 ? logs[0]! : null);
   /** The only uploaded log, as a file or a replay id, if the user can grade it again as another scenario. */
-  const single = $derived(upload.unclear?.grading === route.grading ? upload.unclear.file : only?.replay);
+  const regradableLog = $derived(upload.unclear?.grading === route.grading ? upload.unclear.file : onlyLog?.replay);
   const classmates = $derived(staff.opened?.submissions ?? []);
   /** The index of this submission in the class that this browser tab has opened, or -1 if it is not in that class. */
-  const place = $derived(classmates.findIndex((one) => one === submission || pageOf(one) === route.grading));
+  const index = $derived(
+    classmates.findIndex((classmate) => classmate === submission || pageOf(classmate) === route.grading),
+  );
   const neighbours = $derived([
-    ["Previous", classmates[place - 1]],
-    ["Next", classmates[place + 1]],
+    ["Previous", classmates[index - 1]],
+    ["Next", classmates[index + 1]],
   ] as const);
 </script>
 
@@ -60,7 +65,7 @@
     <strong>{RUBRICS[name].title}</strong>
     <span class="points"><strong>{points.total}</strong> <span class="quiet">/ {points.max}</span></span>
     <span class="small quiet">
-      {isCorrected && name === graded[0]
+      {isCorrected && name === gradedRubrics[0]
         ? "corrected by staff"
         : lost
           ? `${plural(lost, "check")} lost points`
@@ -91,7 +96,7 @@
         no log
       {/if}
       {#if log?.replay}
-        · <a {...link(runRoute(log.replay, { tick: 0, story: 1 }))}>Replay</a>
+        · <a {...link(runRoute(log.replay, { tick: 0, story: FIRST_SCENE }))}>Replay</a>
       {:else if log?.why}
         · no replay: {log.why}
       {/if}
@@ -104,11 +109,11 @@
 
 <div class="stack">
   <nav class="row small" aria-label="Submissions">
-    {#if staff.opened && place >= 0}
-      {@const whole = { ...staff.opened.route, rubric: route.rubric }}
-      <a {...link(whole)}>All {classmates.length} submissions</a>
+    {#if staff.opened && index >= 0}
+      {@const classRoute = { ...staff.opened.route, rubric: route.rubric }}
+      <a {...link(classRoute)}>All {classmates.length} submissions</a>
       {#each neighbours as [word, other] (word)}
-        {#if other}<a {...link(submissionRoute(other, whole))}>{word}: {other.name}</a>{/if}
+        {#if other}<a {...link(submissionRoute(other, classRoute))}>{word}: {other.name}</a>{/if}
       {/each}
       {#if all.length === 1}<span class="quiet">The address of this page shows only this student.</span>{/if}
     {:else}
@@ -122,16 +127,16 @@
 
 {#if submission.error}
   <p class="notice bad wrap" role="alert"><strong>Not graded:</strong> {submission.error}</p>
-  {#if compiler.length}<pre class="box mono small wrap">{compiler.join("\n")}</pre>{/if}
+  {#if compilerOutput.length}<pre class="box mono small wrap">{compilerOutput.join("\n")}</pre>{/if}
 {/if}
-{#if single}
+{#if regradableLog}
   <details class="box guess" open={submission.error !== null}>
     <summary>
-      {only ? `Graded as a log of ${only.test}. Choose another scenario` : "Which scenario is this log of?"}
+      {onlyLog ? `Graded as a log of ${onlyLog.test}. Choose another scenario` : "Which scenario is this log of?"}
     </summary>
     <ScenarioChoice
-      current={only?.test ?? null}
-      onchoose={(scenario) => void upload.retryAs(scenario, submission.path, single)}
+      current={onlyLog?.test ?? null}
+      onchoose={(scenario) => void upload.retryAs(scenario, submission.path, regradableLog)}
     />
   </details>
 {/if}
@@ -141,14 +146,14 @@
     <Tabs
       label="Rubric"
       panel="checks"
-      tabs={graded.map((name) => [name, RUBRICS[name].title] as const)}
+      tabs={gradedRubrics.map((name) => [name, RUBRICS[name].title] as const)}
       chosen={shown}
       cards={rubric}
       onchoose={(name) => router.replaceOptions({ rubric: name })}
     />
     <div class="stack box checks" role="tabpanel" id="checks" aria-labelledby="checks-{shown}">
       <p class="quiet">{RUBRICS[shown].words}</p>
-      {#if !isCorrected && graded.length > 1 && pointsOf(submission, "strict")!.total > pointsOf(submission, "official")!.total}<StrictCanGiveMore
+      {#if !isCorrected && gradedRubrics.length > 1 && pointsOf(submission, "strict")!.total > pointsOf(submission, "official")!.total}<StrictCanGiveMore
         />{/if}
       {#if !lostChecks(submission, shown).length && sets.every((set) => set[shown]!.total >= set[shown]!.max)}
         <p class="good"><strong>Full marks.</strong> No points were lost in the {shown} rubric.</p>
@@ -163,7 +168,7 @@
         {:else}
           <h2 class="visually-hidden">Checks</h2>
         {/if}
-        {#each byLog(set, shown) as one (shown + one.scenario)}{@render section(one)}{/each}
+        {#each byLog(set, shown) as logChecks (shown + logChecks.scenario)}{@render section(logChecks)}{/each}
       {/each}
     </div>
   </div>

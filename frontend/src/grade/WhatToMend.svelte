@@ -9,7 +9,7 @@
 <section class="stack" aria-label="What to mend">
   <h2>What to mend</h2>
   <ol>
-    {#each causes as { cause, scenario, checks, points, shared }, place (place)}
+    {#each causes as { cause, scenario, checks, points, shared }, index (index)}
       <li class="wrap">
         <p>
           <strong>{cause.title}</strong>: <strong class="bad">{plural(points, "point")}</strong>

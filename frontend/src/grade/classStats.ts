@@ -12,8 +12,8 @@ export interface SortOrder {
 
 /** Parse a sort order from the URL, such as "-lost", where "-" means descending. The default is ascending by name. */
 export function readOrder(text: string | null): SortOrder {
-  const known = /^(-?)(name|lost|mp[12]\.(?:official|strict))$/.exec(text ?? "");
-  return known ? { column: known[2] as SortColumn, down: known[1] === "-" } : { column: "name", down: false };
+  const match = /^(-?)(name|lost|mp[12]\.(?:official|strict))$/.exec(text ?? "");
+  return match ? { column: match[2] as SortColumn, down: match[1] === "-" } : { column: "name", down: false };
 }
 
 /** Format a sort order for the URL, such as "name" or "-lost". This is the inverse of `readOrder`. */
@@ -23,18 +23,18 @@ const collator = new Intl.Collator("en", { numeric: true });
 
 /** Return a sorted copy of the submissions. Missing values come last in both directions. Ties are sorted by name. */
 export function sorted(submissions: readonly Submission[], order: SortOrder): Submission[] {
-  const keyed = submissions.map((one) => ({ one, key: keyOf(one, order.column) }));
+  const keyed = submissions.map((submission) => ({ submission, key: sortKeyOf(submission, order.column) }));
   const sign = order.down ? -1 : 1;
   keyed.sort((a, b) => {
-    const byName = collator.compare(a.one.name, b.one.name);
+    const byName = collator.compare(a.submission.name, b.submission.name);
     if (order.column === "name") return sign * byName;
     if (a.key === null || b.key === null) return Number(a.key === null) - Number(b.key === null) || byName;
     return sign * (a.key - b.key) || byName;
   });
-  return keyed.map(({ one }) => one);
+  return keyed.map(({ submission }) => submission);
 }
 
-function keyOf(submission: Submission, column: SortColumn): number | null {
+function sortKeyOf(submission: Submission, column: SortColumn): number | null {
   if (column === "name") return null;
   if (column === "lost") return submission.error ? null : lostChecks(submission, "official").length;
   const [kind, rubric] = column.split(".") as [Assignment, Rubric];
@@ -49,24 +49,26 @@ function keyOf(submission: Submission, column: SortColumn): number | null {
 export function filterSubmissions(submissions: readonly Submission[], words: string): readonly Submission[] {
   const wanted = words.toLowerCase().split(/\s+/).filter(Boolean);
   if (!wanted.length) return submissions;
-  return submissions.filter((one) => {
-    const text = textOf(one);
+  return submissions.filter((submission) => {
+    const text = searchTextOf(submission);
     return wanted.every((word) => text.includes(word));
   });
 }
 
-const texts = new WeakMap<Submission, string>();
+const searchTextCache = new WeakMap<Submission, string>();
 
-function textOf(submission: Submission): string {
-  let text = texts.get(submission);
+function searchTextOf(submission: Submission): string {
+  let text = searchTextCache.get(submission);
   if (text === undefined) {
     const lost = (["official", "strict"] as const).flatMap((rubric) => lostChecks(submission, rubric));
     const words = lost.map((check) => `${check.id} ${check.title}`);
     text = [submission.path, submission.error ?? "", ...words].join("\n").toLowerCase();
-    texts.set(submission, text);
+    searchTextCache.set(submission, text);
   }
   return text;
 }
+
+const BIN_POINTS = 10;
 
 export interface Bin {
   readonly from: number;
@@ -77,8 +79,8 @@ export interface Bin {
 /** Return a histogram of the point totals. The bins are ten points wide, and a last bin counts full marks (`max`). */
 export function distribution(totals: readonly number[], max: number): Bin[] {
   const bins: Bin[] = [];
-  for (let from = 0; from < max; from += 10) {
-    const next = Math.min(from + 10, max);
+  for (let from = 0; from < max; from += BIN_POINTS) {
+    const next = Math.min(from + BIN_POINTS, max);
     const count = totals.filter((total) => total >= from && total < next).length;
     bins.push({ from, to: next - 1, count });
   }
@@ -98,18 +100,18 @@ export interface FailingCheck {
 
 /** Return the checks in which any submission lost points. The check that affects most submissions comes first. */
 export function failingChecks(submissions: readonly Submission[], kind: Assignment, rubric: Rubric): FailingCheck[] {
-  const found = new Map<string, { title: string; lost: number; of: number; points: number }>();
+  const totalsByCheck = new Map<string, { title: string; lost: number; of: number; points: number }>();
   for (const submission of submissions)
     for (const check of sectionOf(submission, kind, rubric)?.checks ?? []) {
-      const sum = found.get(check.id) ?? { title: check.title, lost: 0, of: 0, points: 0 };
+      const sum = totalsByCheck.get(check.id) ?? { title: check.title, lost: 0, of: 0, points: 0 };
       sum.of++;
       if (isLost(check)) {
         sum.lost++;
         sum.points += check.max - check.points;
       }
-      found.set(check.id, sum);
+      totalsByCheck.set(check.id, sum);
     }
-  return [...found]
+  return [...totalsByCheck]
     .filter(([, sum]) => sum.lost)
     .map(([id, { title, lost, of, points }]) => ({ id, title, lost, of, mean: points / lost }))
     .sort((a, b) => b.lost - a.lost);

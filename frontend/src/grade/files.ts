@@ -30,7 +30,7 @@ async function collectFiles(entries: FileSystemEntry[]): Promise<FileWithPath[]>
   const queue = [...entries];
   for (let entry = queue.shift(); entry; entry = queue.shift()) {
     if (found.length === MAX_FILES) throw new RangeError(`It contains more than ${MAX_FILES} files.`);
-    if (isFolder(entry)) queue.push(...(await children(entry)));
+    if (isFolder(entry)) queue.push(...(await readFolder(entry)));
     else found.push({ path: entry.fullPath.replace(/^\//, ""), file: await fileOf(entry as FileSystemFileEntry) });
   }
   return found;
@@ -42,19 +42,19 @@ const fileOf = (entry: FileSystemFileEntry): Promise<File> =>
   new Promise((resolve, reject) => entry.file(resolve, reject));
 
 /** Return all entries of a folder. `readEntries` returns them in batches, and an empty batch at the end. */
-async function children(folder: FileSystemDirectoryEntry): Promise<FileSystemEntry[]> {
+async function readFolder(folder: FileSystemDirectoryEntry): Promise<FileSystemEntry[]> {
   const reader = folder.createReader();
   const all: FileSystemEntry[] = [];
   for (;;) {
-    const some = await new Promise<FileSystemEntry[]>((resolve, reject) => reader.readEntries(resolve, reject));
-    if (!some.length) return all;
-    all.push(...some);
+    const batch = await new Promise<FileSystemEntry[]>((resolve, reject) => reader.readEntries(resolve, reject));
+    if (!batch.length) return all;
+    all.push(...batch);
   }
 }
 
 const HIDDEN = /(^|\/)(\.|__MACOSX\/)/;
 /** Matches large files that log grading does not need, such as sources, binaries and images. */
-const BULK = /(\.(c|cpp|h|o|exe|py|pdf|png|jpe?g|mp4|jsonl)|(^|\/)(Application|msgcount\.log))$/i;
+const NOT_A_LOG = /(\.(c|cpp|h|o|exe|py|pdf|png|jpe?g|mp4|jsonl)|(^|\/)(Application|msgcount\.log))$/i;
 
 /**
  * Return the files to upload for log grading. The server decides which of them are logs.
@@ -66,8 +66,8 @@ const BULK = /(\.(c|cpp|h|o|exe|py|pdf|png|jpe?g|mp4|jsonl)|(^|\/)(Application|m
 export function logsAmong(files: readonly FileWithPath[]): readonly FileWithPath[] {
   if (files.length === 1) return files;
   const visible = files.filter(({ path }) => !HIDDEN.test(path));
-  if (visible.every(({ path }) => BULK.test(path))) return [];
-  return visible.map(({ path, file }) => ({ path, file: BULK.test(path) ? new File([], file.name) : file }));
+  if (visible.every(({ path }) => NOT_A_LOG.test(path))) return [];
+  return visible.map(({ path, file }) => ({ path, file: NOT_A_LOG.test(path) ? new File([], file.name) : file }));
 }
 
 /** Return the name of the top-level folder that contains all the files, or null if there is none. */
@@ -83,24 +83,29 @@ export interface ZipEntry {
   readonly file: Blob;
 }
 
-const LOCAL = 0x04034b50;
-const CENTRAL = 0x02014b50;
-const END = 0x06054b50;
+const LOCAL_SIGNATURE = 0x04034b50;
+const CENTRAL_SIGNATURE = 0x02014b50;
+const END_SIGNATURE = 0x06054b50;
 /** Header fields: zip version 2.0, UTF-8 names, deflate compression, and 1 January 1980 as the date of every file. */
 const VERSION = 20;
 const UTF8 = 0x800;
 const DEFLATED = 8;
-const DAY = 0x21;
+const EARLIEST_DATE = 0x21;
 
-const TABLE = Uint32Array.from({ length: 256 }, (_, n) => {
-  for (let bit = 0; bit < 8; bit++) n = n & 1 ? (n >>> 1) ^ 0xedb88320 : n >>> 1;
+/** The widths of header fields, in bytes. */
+const U16 = 2;
+const U32 = 4;
+
+const CRC_POLYNOMIAL = 0xedb88320;
+const CRC_TABLE = Uint32Array.from({ length: 256 }, (_, n) => {
+  for (let bit = 0; bit < 8; bit++) n = n & 1 ? (n >>> 1) ^ CRC_POLYNOMIAL : n >>> 1;
   return n;
 });
 
 /** Return the CRC-32 checksum that the zip format uses, as an unsigned integer. */
 export function crc32(bytes: Uint8Array): number {
   let crc = ~0;
-  for (let i = 0; i < bytes.length; i++) crc = TABLE[(crc ^ bytes[i]!) & 0xff]! ^ (crc >>> 8);
+  for (let i = 0; i < bytes.length; i++) crc = CRC_TABLE[(crc ^ bytes[i]!) & 0xff]! ^ (crc >>> 8);
   return ~crc >>> 0;
 }
 
@@ -109,39 +114,39 @@ export async function zip(files: readonly ZipEntry[], onProgress: (done: number)
   const parts: BlobPart[] = [];
   const directory: BlobPart[] = [];
   let offset = 0;
-  let size = 0;
+  let directorySize = 0;
   for (const [i, { path, file }] of files.entries()) {
     const bytes = new Uint8Array(await file.arrayBuffer());
     const compressed = await deflate(file);
     const name = new TextEncoder().encode(path);
-    const fields = [VERSION, UTF8, DEFLATED, 0, DAY].map((value) => [value, 2] as const);
+    const fields = [VERSION, UTF8, DEFLATED, 0, EARLIEST_DATE].map((value) => [value, U16] as const);
     const sizes = [
-      [crc32(bytes), 4],
-      [compressed.size, 4],
-      [bytes.length, 4],
-      [name.length, 2],
-      [0, 2],
+      [crc32(bytes), U32],
+      [compressed.size, U32],
+      [bytes.length, U32],
+      [name.length, U16],
+      [0, U16], // length of the extra field
     ] as const;
-    const local = header([LOCAL, 4], ...fields, ...sizes);
+    const local = header([LOCAL_SIGNATURE, U32], ...fields, ...sizes);
     const rest = [
-      [0, 2],
-      [0, 2],
-      [0, 2],
-      [0, 4],
-      [offset, 4],
+      [0, U16], // length of the comment
+      [0, U16], // disk number
+      [0, U16], // internal attributes
+      [0, U32], // external attributes
+      [offset, U32],
     ] as const;
-    const central = header([CENTRAL, 4], [VERSION, 2], ...fields, ...sizes, ...rest);
+    const central = header([CENTRAL_SIGNATURE, U32], [VERSION, U16], ...fields, ...sizes, ...rest);
     parts.push(local, name, compressed);
     directory.push(central, name);
     offset += local.byteLength + name.length + compressed.size;
-    size += central.byteLength + name.length;
+    directorySize += central.byteLength + name.length;
     onProgress(i + 1);
   }
   const count = [
-    [files.length, 2],
-    [files.length, 2],
+    [files.length, U16], // on this disk
+    [files.length, U16], // in total
   ] as const;
-  const end = header([END, 4], [0, 2], [0, 2], ...count, [size, 4], [offset, 4], [0, 2]);
+  const end = header([END_SIGNATURE, U32], [0, U16], [0, U16], ...count, [directorySize, U32], [offset, U32], [0, U16]);
   return new Blob([...parts, ...directory, end], { type: "application/zip" });
 }
 
@@ -151,11 +156,11 @@ const deflate = (file: Blob): Promise<Blob> =>
 /** Encode unsigned integers in little-endian order. Each field is a value and its width in bytes. */
 function header(...fields: (readonly [value: number, width: 2 | 4])[]): ArrayBuffer {
   const view = new DataView(new ArrayBuffer(fields.reduce((sum, [, width]) => sum + width, 0)));
-  let at = 0;
+  let offset = 0;
   for (const [value, width] of fields) {
-    if (width === 2) view.setUint16(at, value, true);
-    else view.setUint32(at, value, true);
-    at += width;
+    if (width === U16) view.setUint16(offset, value, true);
+    else view.setUint32(offset, value, true);
+    offset += width;
   }
   return view.buffer;
 }

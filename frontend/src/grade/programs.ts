@@ -58,9 +58,11 @@ function tally(counts: Map<string, number>, names: readonly string[] | null): vo
  * the server still sees every student's folder.
  */
 export function sourcesAmong(files: readonly FileWithPath[]): FileWithPath[] {
-  const homes = new Set(files.filter(({ path }) => path.match(SOURCE)).map(({ path }) => path.replace(/[^/]*$/, "")));
+  const programFolders = new Set(
+    files.filter(({ path }) => path.match(SOURCE)).map(({ path }) => path.replace(/[^/]*$/, "")),
+  );
   const isInProgram = (path: string) =>
-    [...path.matchAll(/\//g)].some(({ index }) => homes.has(path.slice(0, index + 1)));
+    [...path.matchAll(/\//g)].some(({ index }) => programFolders.has(path.slice(0, index + 1)));
   const isNeedless = (path: string) => BUILT.test(path) || (path.endsWith(".log") && isInProgram(path));
   return files
     .filter(({ path }) => !HIDDEN.test(path))

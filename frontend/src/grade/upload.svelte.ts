@@ -25,8 +25,11 @@ export type Phase =
   | { readonly name: "rejected"; readonly problem: Problem };
 
 /** The time between status requests while the server grades programs. */
-const POLL = 500;
+const POLL_INTERVAL_MS = 500;
+/** The HTTP status of an upload that the server cannot process. */
 const INVALID = 422;
+/** The status of a problem that does not come from an HTTP error response. */
+const NO_STATUS = 0;
 const UNREADABLE = "The files could not be read; choose them again.";
 
 class Upload {
@@ -50,16 +53,16 @@ class Upload {
     await this.attempt(async (signal) => {
       const dropped = await files;
       const tables = tablesAmong(dropped);
-      const all = dropped.filter((one) => !tables.some(([, table]) => table === one));
-      const formOf = async (some: readonly FileWithPath[], field: "log" | "file") => {
-        const form = await this.form(some, field);
+      const all = dropped.filter((entry) => !tables.some(([, table]) => table === entry));
+      const formOf = async (entries: readonly FileWithPath[], field: "log" | "file") => {
+        const form = await this.form(entries, field);
         for (const [name, { file }] of tables) form.append(name, file, file.name);
         return form;
       };
       if (all.length && all.every(({ path }) => /\.py$/i.test(path)))
         throw new ApiError(
           problem(
-            0,
+            NO_STATUS,
             "No code",
             `A server never takes code from an upload. On your own machine, run: ringscope serve ${shellWord(all[0]!.path)}`,
           ),
@@ -75,15 +78,16 @@ class Upload {
             if (content.sources === "yes" || !isRefused) throw error;
           }
         } else if (content.sources === "yes") {
-          if (!content.logs) throw new ApiError(problem(0, "No logs", NO_PROGRAMS));
+          if (!content.logs) throw new ApiError(problem(NO_STATUS, "No logs", NO_PROGRAMS));
           showToast(NO_PROGRAMS, "Only the logs are graded", "bad");
         }
       }
       const logs = logsAmong(all);
-      if (!logs.length) throw new ApiError(problem(0, "No logs", "There is no log or archive among the files."));
-      const only = logs.length === 1 ? logs[0]!.file : null;
-      this.label = only?.name ?? `${logs.length} files`;
-      this.singleLog = only;
+      if (!logs.length)
+        throw new ApiError(problem(NO_STATUS, "No logs", "There is no log or archive among the files."));
+      const onlyLog = logs.length === 1 ? logs[0]!.file : null;
+      this.label = onlyLog?.name ?? `${logs.length} files`;
+      this.singleLog = onlyLog;
       const graded: LogGrading = await this.send("/grade-log", await formOf(logs, "log"), signal);
       // Students without logs may have handed in programs. Grade the class again, so that one table has everyone.
       const isMixed = content.sources === "yes" && !!graded.sheet && graded.sets.some(({ kind }) => kind === null);
@@ -138,12 +142,12 @@ class Upload {
     let grading: ProgramGrading = await this.send("/grade-program", form, signal);
     while (grading.state === "running") {
       this.phase = { name: "building", done: grading.done, of: grading.total };
-      await new Promise((resolve) => setTimeout(resolve, POLL));
+      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
       grading = await readProgramGrading(grading.job);
       if (signal.aborted) return void (await cancelProgramGrading(grading.job));
     }
     if (grading.state !== "done")
-      throw new ApiError(problem(0, "Not graded", grading.error ?? "The grading was cancelled."));
+      throw new ApiError(problem(NO_STATUS, "Not graded", grading.error ?? "The grading was cancelled."));
     this.finish(await readGrading(grading.job));
   }
 
@@ -159,7 +163,7 @@ class Upload {
     const reason =
       error instanceof ApiError
         ? error.problem
-        : problem(0, "Not read", error instanceof RangeError ? error.message : UNREADABLE);
+        : problem(NO_STATUS, "Not read", error instanceof RangeError ? error.message : UNREADABLE);
     this.phase = { name: "rejected", problem: reason };
   }
 
@@ -171,10 +175,11 @@ class Upload {
       return form;
     }
     const folder = folderOf(files);
-    const inside = folder === null ? files : files.map((one) => ({ ...one, path: one.path.slice(folder.length + 1) }));
-    const of = inside.length;
+    const relativeFiles =
+      folder === null ? files : files.map((entry) => ({ ...entry, path: entry.path.slice(folder.length + 1) }));
+    const of = relativeFiles.length;
     const { signal } = this.stop;
-    const archive = await zip(inside, (done) => {
+    const archive = await zip(relativeFiles, (done) => {
       signal.throwIfAborted();
       this.phase = { name: "packing", done, of };
     });

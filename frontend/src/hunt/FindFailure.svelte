@@ -37,20 +37,24 @@
      *
      * If it is given, the search looks only for violated guarantees.
      */
-    onfound?: (finding: Finding, moment: RunRoute) => void;
+    onfound?: (finding: Finding, route: RunRoute) => void;
   } = $props();
+  /** Leaves space for the suffix "-failure" within the 64 characters of a scenario's name. */
+  const MAX_NAME_CHARS = 56;
   let open = $state(false);
   /** Whether the peers run a user's node. The server then chooses the properties to check and the faults to inject. */
   const isNode = $derived(namesNode(text));
   /** Whether to search only for violated guarantees, and skip wrong answers that are known limits of the store. */
   let strict = $state(untrack(() => onfound !== undefined));
 
-  const now = $derived(failureSearch.latest);
+  const search = $derived(failureSearch.latest);
   const rate = $derived(
-    now && now.seconds > 1 && now.tried > now.seconds ? `, ${Math.round(now.tried / now.seconds)} a second` : "",
+    search && search.seconds > 1 && search.tried > search.seconds
+      ? `, ${Math.round(search.tried / search.seconds)} a second`
+      : "",
   );
 
-  async function show() {
+  async function openDialog() {
     if (prepare && !(await prepare())) return;
     open = true;
     failureSearch.open(name, text, strict || isNode);
@@ -64,23 +68,23 @@
   /** Open a finding at the tick of the violation. */
   async function openFinding(finding: Finding) {
     const { broken, conf, run, key } = finding;
-    const moment = runRoute(run, {
+    const route = runRoute(run, {
       tick: broken.tick + 1,
       selection: key ? { type: "key", key } : null,
       tab: broken.property === "consistency" ? "history" : null,
     });
     if (onfound) {
       close();
-      return onfound(finding, moment);
+      return onfound(finding, route);
     }
-    const view = formatUrl(moment).split("?")[1]!;
-    const packed = await encodeLink({ name: `${shortName(name, 56)}-failure`, conf, view, run_id: run });
+    const view = formatUrl(route).split("?")[1]!;
+    const packed = await encodeLink({ name: `${shortName(name, MAX_NAME_CHARS)}-failure`, conf, view, run_id: run });
     close();
     router.go({ name: "play", packed });
   }
 </script>
 
-<button type="button" class:primary={onfound && !again} onclick={show}>
+<button type="button" class:primary={onfound && !again} onclick={openDialog}>
   {again ? "Find another failure" : "Find a failure"}
 </button>
 {#if open}
@@ -110,14 +114,14 @@
     {#if failureSearch.assumptions.length}
       <fieldset>
         <legend>The node assumes this. Untick a line to see what breaks without it.</legend>
-        {#each failureSearch.assumptions as one (one.name)}
+        {#each failureSearch.assumptions as assumption (assumption.name)}
           <label class="choice">
             <input
               type="checkbox"
-              checked={!one.is_dropped}
-              onchange={() => failureSearch.toggle(one.name, name, text)}
+              checked={!assumption.is_dropped}
+              onchange={() => failureSearch.toggle(assumption.name, name, text)}
             />
-            <span>{capitalize(one.text)}.</span>
+            <span>{capitalize(assumption.text)}.</span>
           </label>
         {/each}
       </fieldset>
@@ -127,31 +131,31 @@
     {:else}
       <div class="apart">
         <p aria-live="polite">
-          {#if !now?.tried && failureSearch.running !== false}Starting…
-          {:else if now?.shrinking}Found a failure; making it shorter: {plural(now.lines, "step")} left…
+          {#if !search?.tried && failureSearch.running !== false}Starting…
+          {:else if search?.shrinking}Found a failure; making it shorter: {plural(search.lines, "step")} left…
           {:else if failureSearch.running}Searching…
-          {:else if now?.findings.length}{plural(now.findings.length, "failure")} found.
-          {:else if !now?.tried || now.broke || now.error}The search has ended without a result.
-          {:else if now.lacking.length}Not passed: no run has checked {now.lacking.join(", ")}.
+          {:else if search?.findings.length}{plural(search.findings.length, "failure")} found.
+          {:else if !search?.tried || search.broke || search.error}The search has ended without a result.
+          {:else if search.lacking.length}Not passed: no run has checked {search.lacking.join(", ")}.
           {:else}Nothing found in these runs. That is no proof: others may fail.{/if}
-          {#if now?.tried}<span class="quiet small progress">{plural(now.tried, "run")} tried{rate}</span>{/if}
+          {#if search?.tried}<span class="quiet small progress">{plural(search.tried, "run")} tried{rate}</span>{/if}
         </p>
         {#if failureSearch.running}
           <button onclick={() => failureSearch.stop()}>Stop</button>
-        {:else if now}
+        {:else if search}
           <button onclick={() => failureSearch.start(name, text, strict || isNode)}>Search again</button>
         {/if}
       </div>
-      {#if now?.state === "failed"}<p class="notice bad" role="alert">{capitalize(now.error ?? "")}</p>{/if}
+      {#if search?.state === "failed"}<p class="notice bad" role="alert">{capitalize(search.error ?? "")}</p>{/if}
     {/if}
-    {#if now?.coverage.length && !now.findings.length && !now.shrinking}
+    {#if search?.coverage.length && !search.findings.length && !search.shrinking}
       <ul class="quiet small" aria-label="What the search has reached">
-        {#each now.coverage as line (line)}<li>{line}</li>{/each}
+        {#each search.coverage as line (line)}<li>{line}</li>{/each}
       </ul>
-      <CodeGaps code={now.code} />
+      <CodeGaps code={search.code} />
     {/if}
     <ol class="stack">
-      {#each now?.findings ?? [] as finding (finding.run)}
+      {#each search?.findings ?? [] as finding (finding.run)}
         <li>
           <button class="box" onclick={() => openFinding(finding)}>
             <strong class="bad">{failureTitle(finding.broken.property)}</strong>

@@ -3,7 +3,7 @@ import { endHunt, readHunt, ApiError, startHunt } from "../run/api";
 import type { Assumption, Hunt, Problem } from "../wire";
 
 /** Milliseconds between two polls. The server cancels a search that no page polls. */
-const POLL_INTERVAL = 400;
+const POLL_INTERVAL_MS = 400;
 
 /** The options of a non-strict search: look for any inconsistent answer, using the faults that most often cause one. */
 const ANY_FAILURE = { promise: ["consistency"], faults: ["partition", "churn", "replicas", "mixed"] };
@@ -45,7 +45,7 @@ class FailureSearch {
     this.text = text;
     this.latest = this.problem = null;
     const allow = this.assumptions.length
-      ? this.assumptions.filter((one) => one.is_dropped).map((one) => one.name)
+      ? this.assumptions.filter((entry) => entry.is_dropped).map((entry) => entry.name)
       : null;
     const body = { name, text, seed: ++this.seed, allow, ...(strict ? {} : ANY_FAILURE) };
     await this.follow(async () => {
@@ -58,8 +58,8 @@ class FailureSearch {
 
   /** Turn one of the node's assumptions off or back on, and restart the search of the scenario `name` and `text`. */
   async toggle(assumption: string, name: string, text: string): Promise<void> {
-    this.assumptions = this.assumptions.map((one) =>
-      one.name === assumption ? { ...one, is_dropped: !one.is_dropped } : one,
+    this.assumptions = this.assumptions.map((entry) =>
+      entry.name === assumption ? { ...entry, is_dropped: !entry.is_dropped } : entry,
     );
     await this.start(name, text, true);
   }
@@ -83,17 +83,17 @@ class FailureSearch {
   /**
    * Call `send` after the previous request has finished. Then poll the search until it ends or a newer call takes over.
    */
-  private async follow(first: () => Promise<Hunt | null>): Promise<void> {
+  private async follow(send: () => Promise<Hunt | null>): Promise<void> {
     const request = ++this.requests;
-    const begun = this.turn.then(first);
-    this.turn = begun.catch(() => null);
+    const response = this.turn.then(send);
+    this.turn = response.catch(() => null);
     try {
-      let hunt = await begun;
+      let hunt = await response;
       while (hunt && request === this.requests) {
         this.latest = hunt;
         if (!this.assumptions.length) this.assumptions = hunt.assumptions;
         if (hunt.state !== "running") return void (this.job = "");
-        await new Promise((go) => setTimeout(go, POLL_INTERVAL));
+        await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
         if (request === this.requests) hunt = await readHunt(hunt.job);
       }
     } catch (error) {

@@ -6,17 +6,18 @@
    */
   import type { Run } from "../run/run.svelte";
   import type { Cure } from "../wire";
+  import { isRepeatedClick } from "./shortcuts";
 
   let { run, cures }: { run: Run; cures: readonly Cure[] } = $props();
   /** The `line` of the risky fix that waits for confirmation, or null. */
-  let asked: string | null = $state(null);
-  const risky = $derived(cures.find(({ line }) => line === asked));
+  let lineToConfirm: string | null = $state(null);
+  const risky = $derived(cures.find(({ line }) => line === lineToConfirm));
 
   function choose({ line, lines, risk }: Cure) {
-    asked = risk && asked !== line ? line : null;
-    if (asked !== null) return;
+    lineToConfirm = risk && lineToConfirm !== line ? line : null;
+    if (lineToConfirm !== null) return;
     // A story may suggest the same actions one at a time. Remove those suggestions, since they are no longer needed.
-    run.focus.suggestions = run.focus.suggestions.filter((one) => !cures[0]!.lines.includes(one.line));
+    run.focus.suggestions = run.focus.suggestions.filter((suggestion) => !cures[0]!.lines.includes(suggestion.line));
     void run.act(lines);
   }
 </script>
@@ -28,12 +29,12 @@
       class="small"
       class:primary={!cure.risk}
       title={cure.lines.map((line) => `AT ${run.cursor} ${line}`).join("\n")}
-      onclick={(event) => event.detail < 2 && choose(cure)}
+      onclick={(event) => !isRepeatedClick(event) && choose(cure)}
     >
       {risky ? "Go on anyway" : cure.title}
     </button>
   {/each}
-  {#if risky}<button class="small" onclick={() => (asked = null)}>Cancel</button>{/if}
+  {#if risky}<button class="small" onclick={() => (lineToConfirm = null)}>Cancel</button>{/if}
 </div>
 
 <style>

@@ -32,13 +32,13 @@
   } = $props();
 
   const run = untrack(() => openRun(route.run, route.tick));
-  untrack(() => show(route));
+  untrack(() => applyFocus(route));
   untrack(() => card && run.beGuest());
   followBranches(run);
   onDestroy(() => run.close());
 
   /** Apply the selection, tab and filters of a route to the run. */
-  function show({ name: _, run: __, tick: ___, ...focus }: RunRoute) {
+  function applyFocus({ name: _, run: __, tick: ___, ...focus }: RunRoute) {
     Object.assign(run.focus, focus);
   }
 
@@ -53,21 +53,23 @@
   const draft = $derived(ready ? untrack(() => (run.isReplay ? null : draftOf(run.info!))) : null);
   $effect(() => draft?.follow(run.info!.conf));
 
-  let applied = untrack(() => route);
+  let appliedRoute = untrack(() => route);
   $effect(() => {
-    const here = run.routeAt(run.playing ? null : run.model.pastTick);
+    const currentRoute = run.routeAt(run.playing ? null : run.model.pastTick);
     // Switching between story and workbench adds a history entry, so that the browser's back button switches back.
     untrack(() =>
-      (here.story === null) === (applied.story === null) ? router.syncUrl(here) : router.go((applied = here)),
+      (currentRoute.story === null) === (appliedRoute.story === null)
+        ? router.syncUrl(currentRoute)
+        : router.go((appliedRoute = currentRoute)),
     );
   });
   // The back button may lead to another tick of the same run.
   $effect(() => {
     const wanted = route;
     untrack(() => {
-      if (wanted === applied) return;
-      applied = wanted;
-      show(wanted);
+      if (wanted === appliedRoute) return;
+      appliedRoute = wanted;
+      applyFocus(wanted);
       if (wanted.tick === null) run.goToEnd();
       else run.goTo(wanted.tick);
     });

@@ -30,16 +30,16 @@
 
   const files = $derived(run.info && !run.isReplay ? servedFiles.ofRun(run.info) : []);
   const versions = $derived(files.map(({ version }) => version).join());
-  const newer = $derived(files.find(({ node }) => node && node !== run.info?.node?.reference));
+  const newerFile = $derived(files.find(({ node }) => node && node !== run.info?.node?.reference));
   /**
    * The node whose current grade is shown, if any.
    *
    * An exercise on the static site has none, because the exercise's own check would have to wait for the grading.
    */
-  const graded = $derived(
+  const gradedNode = $derived(
     IS_SITE && nodeOnPage.exercise ? null : files.find(({ node, error }) => node && !error)?.node,
   );
-  let seen = untrack(() => (renewed?.run === run.id ? renewed.versions : ""));
+  let seenVersions = untrack(() => (renewed?.run === run.id ? renewed.versions : ""));
   let isBusy = $state(false);
   let refusal: string | null = $state(null);
   let requests = 0;
@@ -51,12 +51,12 @@
   $effect(() => {
     if (!versions) return;
     // Skip visitors of a public server who have no token, because the request would prompt them for one.
-    if (seen && seen !== versions && (IS_LOCALHOST || IS_SITE || token())) untrack(() => void renew());
-    seen = versions;
+    if (seenVersions && seenVersions !== versions && (IS_LOCALHOST || IS_SITE || token())) untrack(() => void renew());
+    seenVersions = versions;
   });
 
   async function renew() {
-    const [request, asked] = [++requests, versions];
+    const [request, requestedVersions] = [++requests, versions];
     [isBusy, refusal] = [true, null];
     try {
       const { id, actions } = await renewRun(run.id);
@@ -65,7 +65,7 @@
       if (dropped > 0)
         showToast(`The new scenario has no place for ${plural(dropped, "injected action")}.`, "Played anew", "bad");
       else showToast(files.map(({ file }) => file).join(", "), "Played anew");
-      renewed = { run: id, versions: asked };
+      renewed = { run: id, versions: requestedVersions };
       router.go(run.routeIn(id, run.model.pastTick));
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
@@ -77,12 +77,12 @@
 </script>
 
 <NodeWarnings {run} />
-{#if graded}<NextStep node={graded} />{/if}
+{#if gradedNode}<NextStep node={gradedNode} />{/if}
 {#if refusal}
   <p class="banner" role="alert"><strong>This run cannot be played anew.</strong> {refusal}</p>
-{:else if newer && !isBusy}
+{:else if newerFile && !isBusy}
   <p class="banner">
-    <span>This run keeps an earlier version of {newer.file}.</span>
+    <span>This run keeps an earlier version of {newerFile.file}.</span>
     <button class="link" onclick={renew}>Play it with today's</button>
   </p>
 {/if}

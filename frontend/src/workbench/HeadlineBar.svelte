@@ -17,17 +17,20 @@
   import Sentence from "../ui/Sentence.svelte";
   import Verdict from "../ui/Verdict.svelte";
   import Cures from "./Cures.svelte";
+  import { isRepeatedClick } from "./shortcuts";
 
   /** `verdict` is the result of the open exercise, or null. It takes priority over the run's own verdict. */
   let { run, verdict }: { run: Run; verdict: Headline | null } = $props();
   let open = $state(false);
 
   /** Whether the node's editor or an exercise already shows the node's errors in full. */
-  const isToldElsewhere = $derived(nodeOnPage.editing !== null || nodeOnPage.exercise !== null);
+  const areErrorsShownElsewhere = $derived(nodeOnPage.editing !== null || nodeOnPage.exercise !== null);
   /** The files that failed to load. Without a warning, this older run would look like the result of the last save. */
-  const outdated = $derived(isToldElsewhere ? servedFiles.ofRun(run.info!).filter(({ error }) => error) : []);
+  const brokenFiles = $derived(
+    areErrorsShownElsewhere ? servedFiles.ofRun(run.info!).filter(({ error }) => error) : [],
+  );
   const lines = $derived([
-    ...outdated.map(({ file }): Headline => ({
+    ...brokenFiles.map(({ file }): Headline => ({
       text: `${file} does not load; this run has an earlier version.`,
       tone: "doubtful",
     })),
@@ -39,11 +42,13 @@
    *
    * The summary then replaces the headline, because it also names the cause. A final verdict is never replaced.
    */
-  const isCause = $derived(aftermath?.why !== undefined && aftermath.why === lines[0]!.why && !run.hasEnded);
+  const replacesHeadline = $derived(aftermath?.why !== undefined && aftermath.why === lines[0]!.why && !run.hasEnded);
   const isPassed = $derived(lines[0]!.tone === "good" && (verdict !== null || run.hasPassed));
   const suggestion = $derived(run.focus.suggestions[0]);
   // Fixes for a blocked store take priority over a suggestion. Fixes for a write that exists only on a disk do not.
-  const cures = $derived(lines.find((one) => one.cures && !(suggestion && one.covers?.includes("durability")))?.cures);
+  const cures = $derived(
+    lines.find((headline) => headline.cures && !(suggestion && headline.covers?.includes("durability")))?.cures,
+  );
   const VERDICTS = { good: "passed", doubtful: "pending", plain: "pending", bad: "failed" } as const;
   const WORDS = { good: "well", doubtful: "attention", plain: "note", bad: "problem" };
 
@@ -54,13 +59,13 @@
   }
 
   /** Whether a headline has a "Why?" explanation. Other headlines can only link to their tick, key or peer. */
-  const explains = ({ why }: Headline): boolean => why !== undefined && run.canAnswer("why", why);
+  const hasExplanation = ({ why }: Headline): boolean => why !== undefined && run.canAnswer("why", why);
 
   /** Open the explanation of a headline. If it has none, go to its peer, key and tick. */
-  function show(one: Headline) {
-    const { why, tick, key, peer, covers } = one;
+  function show(headline: Headline) {
+    const { why, tick, key, peer, covers } = headline;
     open = false;
-    if (explains(one)) return run.askWhy(why!);
+    if (hasExplanation(headline)) return run.askWhy(why!);
     if (peer) run.inspectPeer(peer);
     if (key) run.selectKey(key);
     if (covers?.includes("consistency") && run.canAnswer("consistency")) run.focus.tab = "history";
@@ -68,27 +73,31 @@
   }
 </script>
 
-{#snippet line(one: Headline, told: typeof aftermath = null)}
-  <Verdict state={VERDICTS[one.tone]} word={WORDS[one.tone]} />
+{#snippet line(headline: Headline, summary: typeof aftermath = null)}
+  <Verdict state={VERDICTS[headline.tone]} word={WORDS[headline.tone]} />
   <div class="words">
-    {#if !(told && isCause)}
-      <span class="text" class:error={one.covers?.includes("code")} title={one.text}>
-        <Sentence text={(isToldElsewhere && one.brief) || one.text} />
+    {#if !(summary && replacesHeadline)}
+      <span class="text" class:error={headline.covers?.includes("code")} title={headline.text}>
+        <Sentence text={(areErrorsShownElsewhere && headline.brief) || headline.text} />
       </span>
     {/if}
-    {#if told}
+    {#if summary}
       <p
-        class={isCause ? "text" : "small"}
+        class={replacesHeadline ? "text" : "small"}
         aria-live={run.isMoving ? "off" : "polite"}
-        data-aftermath={told.isOver ? "over" : "lasts"}
+        data-aftermath={summary.isOver ? "over" : "lasts"}
       >
-        <Sentence text={told.text} />
+        <Sentence text={summary.text} />
       </p>
     {/if}
   </div>
-  {#if explains(one) || one.tick !== undefined || one.key}
-    {@const word = explains(one) ? "Why?" : "Show"}
-    <button class="why small" aria-label="{word} {told && isCause ? told.text : one.text}" onclick={() => show(one)}>
+  {#if hasExplanation(headline) || headline.tick !== undefined || headline.key}
+    {@const word = hasExplanation(headline) ? "Why?" : "Show"}
+    <button
+      class="why small"
+      aria-label="{word} {summary && replacesHeadline ? summary.text : headline.text}"
+      onclick={() => show(headline)}
+    >
       {word}
     </button>
   {/if}
@@ -97,7 +106,7 @@
 <section class="status {lines[0]!.tone}" class:passed={isPassed} data-tone={lines[0]!.tone} aria-label="Status">
   <div class="line first">
     {@render line(lines[0]!, aftermath)}
-    {#if (aftermath || (run.hasEnded && run.info!.injected.some((one) => one.is_fault))) && run.isSimulated && !run.pendingActions.length}
+    {#if (aftermath || (run.hasEnded && run.info!.injected.some((action) => action.is_fault))) && run.isSimulated && !run.pendingActions.length}
       <button class="link undo" title="Go back to before the last action (Ctrl Z)" onclick={() => run.undo()}>
         Undo
       </button>
@@ -126,7 +135,7 @@
         class="primary"
         data-suggestion
         title="AT {run.cursor} {suggestion.line}"
-        onclick={(event) => event.detail < 2 && run.followSuggestion()}
+        onclick={(event) => !isRepeatedClick(event) && run.followSuggestion()}
       >
         {suggestion.text}
       </button>
@@ -139,7 +148,7 @@
   {/if}
   {#if open && lines.length > 1}
     <ul class="raised">
-      {#each lines.slice(1) as one, i (i)}<li class="line">{@render line(one)}</li>{/each}
+      {#each lines.slice(1) as headline, i (i)}<li class="line">{@render line(headline)}</li>{/each}
     </ul>
   {/if}
 </section>

@@ -40,6 +40,8 @@
     source: Snippet;
   } = $props();
 
+  /** The maximum number of keys that an input field offers for completion. */
+  const MAX_SUGGESTED_KEYS = 200;
   const ready = $derived(run.shown !== null && run.info !== null);
   /** The open side panel, which replaces a column, or null if none is open. */
   const panel = $derived.by(() => {
@@ -55,9 +57,9 @@
     if (panel === "why") untrack(() => run.hold());
   });
   const closePanel = () => (run.focus.panel = null);
-  let below = $state(0);
+  let timelineHeight = $state(0);
   // Toasts are placed above the timeline, whose height varies.
-  $effect(() => document.documentElement.style.setProperty("--below", `${below}px`));
+  $effect(() => document.documentElement.style.setProperty("--below", `${timelineHeight}px`));
 </script>
 
 {#snippet events()}<Part {run} name="events"><Events {run} compact /></Part>{/snippet}
@@ -131,9 +133,9 @@
       </div>
     </main>
     <datalist id="keys">
-      {#each run.keys.slice(0, 200) as { key } (key)}<option value={key}></option>{/each}
+      {#each run.keys.slice(0, MAX_SUGGESTED_KEYS) as { key } (key)}<option value={key}></option>{/each}
     </datalist>
-    <div class="bottom" bind:clientHeight={below}>
+    <div class="bottom" bind:clientHeight={timelineHeight}>
       {#if ready}<Timeline {run} />{/if}
     </div>
     <LiveAnnouncer {run} />

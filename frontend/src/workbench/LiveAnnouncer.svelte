@@ -4,35 +4,37 @@
   import { announce } from "../run/phrasing";
 
   let { run }: { run: Run } = $props();
-  const INTERVAL = 1_200;
+  const INTERVAL_MS = 1_200;
+  /** The value of `handledMarks` until the run has loaded. */
+  const NOT_LOADED = -1;
   let announced = $state("");
   // The last announced tick. Null means the live tick, and undefined means that the run has not loaded yet.
   let lastTick: number | null | undefined;
-  let seen = -1; // The number of timeline marks already handled. Marks from before the page opened are not announced.
+  let handledMarks = NOT_LOADED; // The number of timeline marks already handled. Marks from before the page opened are not announced.
 
-  function cursorMove(): string {
+  function describeCursorMove(): string {
     if (run.playing) return "";
-    const now = run.inPast ? run.tick : null;
-    const moved = lastTick !== undefined && now !== lastTick;
-    lastTick = now;
-    return !moved ? "" : now === null ? "Back at the live tick." : `Looking at tick ${now}.`;
+    const tick = run.inPast ? run.tick : null;
+    const moved = lastTick !== undefined && tick !== lastTick;
+    lastTick = tick;
+    return !moved ? "" : tick === null ? "Back at the live tick." : `Looking at tick ${tick}.`;
   }
 
   $effect(() => {
-    if (seen >= 0 || !run.model.live) return;
-    seen = run.model.marks.length;
+    if (handledMarks !== NOT_LOADED || !run.model.live) return;
+    handledMarks = run.model.marks.length;
     lastTick = run.inPast ? run.tick : null;
   });
 
   $effect(() => {
     const timer = setInterval(() => {
-      if (seen < 0) return;
+      if (handledMarks === NOT_LOADED) return;
       const marks = run.model.marks;
-      if (seen > marks.length) seen = marks.length;
-      const text = [cursorMove(), announce(marks.slice(seen))].filter(Boolean).join(" ");
-      seen = marks.length;
+      if (handledMarks > marks.length) handledMarks = marks.length;
+      const text = [describeCursorMove(), announce(marks.slice(handledMarks))].filter(Boolean).join(" ");
+      handledMarks = marks.length;
       if (text) announced = text;
-    }, INTERVAL);
+    }, INTERVAL_MS);
     return () => clearInterval(timer);
   });
 </script>

@@ -14,9 +14,9 @@
   let { node, withPoints = true }: { node: string; withPoints?: boolean } = $props();
 
   const CAVEATS: Record<string, string> = { build: ", but only here", stop: ", until it is stopped" };
-  const standing = $derived(standings.latestOf(node));
-  const next = $derived(standing?.next);
-  const confirmation = $derived(standing?.confirmation);
+  const grade = $derived(standings.latestOf(node));
+  const next = $derived(grade?.next);
+  const confirmation = $derived(grade?.confirmation);
   const isPending = $derived(confirmation?.state === "pending");
   const failure = $derived(standings.failure);
   let isOpening = $state(false);
@@ -26,8 +26,8 @@
   $effect(() => standings.follow(node));
 
   /** Start the scenario that shows the next problem, and open the run at the tick and peer of that problem. */
-  async function show() {
-    const { name, text } = standing!.scenarios.find((one) => one.name === standing!.scenario)!;
+  async function showProblem() {
+    const { name, text } = grade!.scenarios.find((scenario) => scenario.name === grade!.scenario)!;
     const { tick, peer } = next!;
     isOpening = true;
     try {
@@ -48,15 +48,15 @@
 
 {#if failure}
   <p class="banner" role="alert">The course's scenarios could not be graded. {failure}</p>
-{:else if standing && (next || withPoints || confirmation)}
+{:else if grade && (next || withPoints || confirmation)}
   <section
     class="banner"
     class:stale={isStale}
-    class:done={!next && !standing.warnings.length}
+    class:done={!next && !grade.warnings.length}
     aria-label="Where you are"
     aria-busy={isStale}
   >
-    {#each standing.warnings as { title, place, finding } (place + finding)}
+    {#each grade.warnings as { title, place, finding } (place + finding)}
       <p class="details small">
         <strong>{title}</strong>
         {#if place}<code>{place}</code>{/if}
@@ -67,9 +67,9 @@
       {#if withPoints}
         <a
           {...link({ name: "course", node })}
-          title={standing.scenarios.map(({ name, points, max }) => `${name} ${points}/${max}`).join(", ")}
+          title={grade.scenarios.map(({ name, points, max }) => `${name} ${points}/${max}`).join(", ")}
         >
-          {sumOf(standing, "points")} of {sumOf(standing, "max")} points{CAVEATS[next?.kind ?? ""] ??
+          {sumOf(grade, "points")} of {sumOf(grade, "max")} points{CAVEATS[next?.kind ?? ""] ??
             (isPending ? " (provisional)" : "")}
         </a>
       {/if}
@@ -77,7 +77,7 @@
         <strong>{next.kind === "start" ? "First step" : "Mend next"}: {next.title}</strong>
         {#if next.place}<code>{next.place}</code>{/if}
       {:else if !confirmation}
-        <span>Nothing to mend in the course's scenarios with seed {standing.seed}.</span>
+        <span>Nothing to mend in the course's scenarios with seed {grade.seed}.</span>
       {/if}
       {#if isStale}
         <span class="quiet">Grading the new version…</span>
@@ -99,8 +99,10 @@
     </p>
     {#if next}
       <div class="actions">
-        {#if standing.scenario}
-          <button class="link" onclick={show} disabled={isOpening || isStale}>Show it in {standing.scenario}</button>
+        {#if grade.scenario}
+          <button class="link" onclick={showProblem} disabled={isOpening || isStale}>
+            Show it in {grade.scenario}
+          </button>
         {/if}
         <button class="link" aria-expanded={isOpen} onclick={() => (isOpen = !isOpen)}>
           {isOpen ? "Less" : "More"}

@@ -10,7 +10,7 @@
   let { run }: { run: Run } = $props();
 
   const hasNode = $derived(Boolean(run.info?.node));
-  const broken = $derived(run.info ? servedFiles.ofRun(run.info).filter(({ error }) => error) : []);
+  const brokenFiles = $derived(run.info ? servedFiles.ofRun(run.info).filter(({ error }) => error) : []);
   let difference: string | null = $state(null);
 
   $effect(() => {
@@ -30,7 +30,7 @@
   });
 </script>
 
-{#each nodeOnPage.exercise || nodeOnPage.editing ? [] : broken as { name, error } (name)}
+{#each nodeOnPage.exercise || nodeOnPage.editing ? [] : brokenFiles as { name, error } (name)}
   <p class="banner" role="alert">
     <strong class="lines">{error}</strong> <span>This run stays until the file loads again.</span>
   </p>

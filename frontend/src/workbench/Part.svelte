@@ -18,7 +18,7 @@
     children: Snippet;
   } = $props();
 
-  const view = $derived(viewsOf(run).find((one) => one.name === name));
+  const view = $derived(viewsOf(run).find((candidate) => candidate.name === name));
   const isLarge = $derived(viewIn(run) === view);
 
   function toggle() {

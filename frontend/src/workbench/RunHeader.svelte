@@ -15,11 +15,13 @@
   import Share from "./Share.svelte";
 
   let { run }: { run: Run } = $props();
+  /** Scenes are numbered from 1. This value opens the story at the scene of the current tick. */
+  const SCENE_AT_CURSOR = 0;
   const info = $derived(run.info);
   const score = $derived(scoreOf(run.lastGrade));
   /** Whether the score includes checks that are still undecided at the tick on screen. */
   const isAhead = $derived(run.inPast && !run.isReplay && Boolean(scoreOf(run.grade)?.open));
-  const saved = $derived(run.source.offline);
+  const isOffline = $derived(run.source.offline);
   const isOwn = $derived(servedFiles.isOwn(info));
   const code = $derived.by(() => {
     if (run.isReplay) return "the program that wrote this log";
@@ -28,26 +30,26 @@
   });
   const isOpen = $derived(run.focus.panel === "scenario");
   /** The CSS class and the label for the state of the run or its connection. */
-  const [state, word] = $derived.by(() => {
-    if (saved) return ["saved", "saved"];
+  const [state, stateLabel] = $derived.by(() => {
+    if (isOffline) return ["saved", "saved"];
     if (run.model.link === "live") return [info?.state ?? "", run.isReplay ? "replay" : (info?.state ?? "")];
     return run.model.link === "lost" ? ["lost", "no connection"] : ["connecting", "connecting"];
   });
 
   function openStory() {
-    run.focus.story = 0;
+    run.focus.story = SCENE_AT_CURSOR;
     void takeFocus();
   }
 </script>
 
-{#snippet ownTools(room: "wide" | "narrow")}
+{#snippet ownTools(layout: "wide" | "narrow")}
   <!-- These buttons are hidden while the node's editor or the scenario panel is open, since those have them too. -->
-  {#if info && isOwn && !isOpen && !nodeOnPage.editing}<div class="own {room}">
+  {#if info && isOwn && !isOpen && !nodeOnPage.editing}<div class="own {layout}">
       <GradeNode {run} /><FindFailure name={info.name} text={info.scenario} />
     </div>{/if}
 {/snippet}
 
-<Header home={!saved}>
+<Header home={!isOffline}>
   <div class="facts-of-run">
     {#if info}
       <div class="what">
@@ -64,7 +66,9 @@
           {code}{#if !run.isReplay && !nodeOnPage.editing}<span class="seed">, seed {info.seed}</span>{/if}
         </span>
       </div>
-      {#if !(state === "finished" && run.inPast && !run.isReplay)}<span class="pill small {state}">{word}</span>{/if}
+      {#if !(state === "finished" && run.inPast && !run.isReplay)}<span class="pill small {state}">
+          {stateLabel}
+        </span>{/if}
       <!-- The score is normally hidden here, because the status bar and the grade panel show it. -->
       {#if score && !score.open && (isAhead || run.keptGrade || run.focus.why !== null || run.focus.story !== null)}
         <button
@@ -79,23 +83,23 @@
           <b>{score.won}/{score.max}</b> <span class="small">points</span>
         </button>
       {/if}
-      {#if !saved}<OlderRules {info} />{/if}
+      {#if !isOffline}<OlderRules {info} />{/if}
       {#if info.label && !info.of_lesson}<span class="quiet one-line label" title={info.label}>
           {info.label}
         </span>{/if}
     {:else}
-      <span class="quiet">{word}…</span>
+      <span class="quiet">{stateLabel}…</span>
     {/if}
   </div>
   {#snippet tools()}
     {@render ownTools("wide")}
-    {#if !saved && !nodeOnPage.editing}<div class="load">
+    {#if !isOffline && !nodeOnPage.editing}<div class="load">
         <ChooseFiles text="Load a .conf" label="Choose a file" many bare onchoose={fileOpener.open} />
       </div>{/if}
     {#if info}<button class="bare story" title="Show the run as a story, from this tick on" onclick={openStory}>
         Story
       </button>{/if}
-    {#if info && !saved}<Share {run} />{/if}
+    {#if info && !isOffline}<Share {run} />{/if}
   {/snippet}
 </Header>
 <aside class="below" aria-label="Tools for your node">{@render ownTools("narrow")}</aside>

@@ -27,7 +27,7 @@
     ["shiviz.log", `for ShiViz: the causal order of only the last ${SHIVIZ_TICKS} ticks`],
     ["trace.json", "for Perfetto and Chrome: one track per peer"],
   ] as const;
-  const USUAL = ["run.conf", "run.html", "dbg.log"];
+  const COMMON_FILES = ["run.conf", "run.html", "dbg.log"];
   const files = $derived(run.isReplay ? FILES.filter(([name]) => name === "dbg.log") : FILES);
 
   /** Return a link that contains the run's inputs, so that it works on other servers. Null if there is no scenario. */
@@ -39,7 +39,7 @@
     );
   }
 
-  function addressOf(file: string, { tick }: RunRoute): string {
+  function downloadUrl(file: string, { tick }: RunRoute): string {
     const until = Math.max(1, tick ?? 0);
     return (
       fileOf(run.id, file) + (file === "shiviz.log" ? `?from=${Math.max(0, until - SHIVIZ_TICKS)}&to=${until}` : "")
@@ -83,11 +83,11 @@
   {/await}
 {/snippet}
 
-{#snippet list(some: readonly (typeof FILES)[number][], route: RunRoute)}
+{#snippet list(entries: readonly (typeof FILES)[number][], route: RunRoute)}
   <ul>
-    {#each some as [name, meaning] (name)}
+    {#each entries as [name, meaning] (name)}
       <li>
-        <a href={addressOf(name, route)} download="{run.info!.name}-{name}">{name}</a>
+        <a href={downloadUrl(name, route)} download="{run.info!.name}-{name}">{name}</a>
         <span class="quiet small">{meaning}</span>
       </li>
     {/each}
@@ -102,7 +102,7 @@
   <Modal title="Share tick {lastTickOf(route.tick ?? 0)} of {run.info.name}" onclose={() => (route = null)}>
     {#if run.info.conf}{@render packedLink(run.info, route)}{:else}{@render serverLink(here)}{/if}
     {@render list(
-      files.filter(([name]) => USUAL.includes(name)),
+      files.filter(([name]) => COMMON_FILES.includes(name)),
       route,
     )}
     {#if !run.isReplay}<details>
@@ -118,7 +118,7 @@
             <CopyField label="Seed" what="seed" text={String(run.info.seed)} />
           {/if}
           {@render list(
-            files.filter(([name]) => !USUAL.includes(name)),
+            files.filter(([name]) => !COMMON_FILES.includes(name)),
             route,
           )}
         </div>

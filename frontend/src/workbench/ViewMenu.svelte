@@ -18,18 +18,18 @@
   const view = $derived(viewIn(run));
   const pictures: readonly ("view" | "timeline")[] = $derived(view.isList ? ["timeline"] : ["view", "timeline"]);
 
-  async function save(what: "view" | "timeline", form: "svg" | "png") {
+  async function save(picture: "view" | "timeline", format: "svg" | "png") {
     const element = document.querySelector(
-      what === "timeline" ? "[data-picture=timeline]" : `#view [data-picture=${view.name}]`,
+      picture === "timeline" ? "[data-picture=timeline]" : `#view [data-picture=${view.name}]`,
     );
     const { name, seed } = run.info!;
     const { tick } = run;
-    const file = imageName({ run: name, seed, tick, view: what === "timeline" ? what : view.name });
-    const caption = `${name}, seed ${seed}, tick ${tick}${what === "view" && view.caption ? `. ${view.caption}` : ""}`;
+    const file = imageName({ run: name, seed, tick, view: picture === "timeline" ? picture : view.name });
+    const caption = `${name}, seed ${seed}, tick ${tick}${picture === "view" && view.caption ? `. ${view.caption}` : ""}`;
     try {
       if (!element) throw new Error("There is no diagram here: close the table first.");
-      await saveImage(element, form, file, caption);
-      showToast(`${file}.${form}`, "Saved");
+      await saveImage(element, format, file, caption);
+      showToast(`${file}.${format}`, "Saved");
     } catch (error) {
       showToast(
         error instanceof Error && error.message ? error.message : "The image could not be created.",
@@ -52,10 +52,10 @@
     </button>
   {/if}
   {#if !view.isList}<hr />{/if}
-  {#each pictures as what (what)}
-    {#each ["svg", "png"] as const as form (form)}
-      <button class="bare" onclick={() => save(what, form)}>
-        Save {what === "view" ? "this view" : what} as {form.toUpperCase()}
+  {#each pictures as picture (picture)}
+    {#each ["svg", "png"] as const as format (format)}
+      <button class="bare" onclick={() => save(picture, format)}>
+        Save {picture === "view" ? "this view" : picture} as {format.toUpperCase()}
       </button>
     {/each}
   {/each}

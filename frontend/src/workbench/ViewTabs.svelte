@@ -12,7 +12,7 @@
   const view = $derived(viewIn(run));
   const tabs = $derived(
     viewsOf(run)
-      .filter((one) => !one.isPart || one === view)
+      .filter((candidate) => !candidate.isPart || candidate === view)
       .map(({ name, title }) => [name, title] as const),
   );
 
@@ -21,13 +21,13 @@
    *
    * Loading can be slow, because a user's node is run again from the start for each snapshot.
    */
-  const PATIENCE = 500;
+  const LATE_AFTER_MS = 500;
   let isLate = $state(false);
   /** The number of the old snapshot that is shown while the cursor's snapshot loads, or null if none is loading. */
-  const outdated = $derived(run.shown!.tick === run.cursor ? null : run.shown!.tick);
+  const staleSnapshot = $derived(run.shown!.tick === run.cursor ? null : run.shown!.tick);
   $effect(() => {
     isLate = false;
-    const timer = outdated === null ? undefined : setTimeout(() => (isLate = true), PATIENCE);
+    const timer = staleSnapshot === null ? undefined : setTimeout(() => (isLate = true), LATE_AFTER_MS);
     return () => clearTimeout(timer);
   });
 </script>

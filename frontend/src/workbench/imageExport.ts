@@ -1,7 +1,7 @@
 /** Exports a view as a self-contained SVG, or as PNG. */
 import { download } from "../ui/download";
 
-const SVG = "http://www.w3.org/2000/svg";
+const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
 
 /** Style properties that are copied from the style sheets into the image. */
 const STYLES = [
@@ -43,13 +43,13 @@ export const imageName = ({ run, seed, tick, view }: ImageDetails): string =>
   `ringscope-${run.replace(/[^\p{L}\p{M}\p{N}_-]+/gu, "-")}-seed${seed}-tick${tick}-${view}`;
 
 /** The margin around the image and the height of the caption, in pixels. */
-const [MARGIN, LINE] = [16, 20];
+const [MARGIN, CAPTION_HEIGHT] = [16, 20];
 
 /** Combine all SVG and canvas elements in `view` into one image with a caption. Throws if none is visible. */
 function viewToSvg(view: Element, caption: string): SVGSVGElement {
   const frame = view.getBoundingClientRect();
-  const image = document.createElementNS(SVG, "svg");
-  const [width, height] = [Math.ceil(frame.width) + 2 * MARGIN, Math.ceil(frame.height) + LINE + 2 * MARGIN];
+  const image = document.createElementNS(SVG_NAMESPACE, "svg");
+  const [width, height] = [Math.ceil(frame.width) + 2 * MARGIN, Math.ceil(frame.height) + CAPTION_HEIGHT + 2 * MARGIN];
   image.setAttribute("width", String(width));
   image.setAttribute("height", String(height));
   image.setAttribute("viewBox", `${-MARGIN} ${-MARGIN} ${width} ${height}`);
@@ -73,7 +73,7 @@ function viewToSvg(view: Element, caption: string): SVGSVGElement {
 
 function captionOf(view: Element, caption: string, y: number): SVGTextElement {
   const { color, fontFamily } = getComputedStyle(view);
-  const text = document.createElementNS(SVG, "text");
+  const text = document.createElementNS(SVG_NAMESPACE, "text");
   text.setAttribute("y", String(y));
   text.setAttribute("style", `font-family:${fontFamily};font-size:13px;fill:${color}`.replaceAll('"', "'"));
   text.textContent = caption;
@@ -83,11 +83,11 @@ function captionOf(view: Element, caption: string, y: number): SVGTextElement {
 /** Convert an HTML label to SVG text at the same position. `frame` is the bounding box of the exported view. */
 function svgTextOf(element: Element, frame: DOMRect): SVGTextElement {
   const [box, style] = [element.getBoundingClientRect(), getComputedStyle(element)];
-  const right = style.textAlign === "right" || style.textAlign === "end";
-  const text = document.createElementNS(SVG, "text");
-  text.setAttribute("x", String((right ? box.right : box.left) - frame.left));
+  const isRightAligned = style.textAlign === "right" || style.textAlign === "end";
+  const text = document.createElementNS(SVG_NAMESPACE, "text");
+  text.setAttribute("x", String((isRightAligned ? box.right : box.left) - frame.left));
   text.setAttribute("y", String((box.top + box.bottom) / 2 - frame.top));
-  text.setAttribute("text-anchor", right ? "end" : "start");
+  text.setAttribute("text-anchor", isRightAligned ? "end" : "start");
   text.setAttribute("dominant-baseline", "central");
   text.setAttribute(
     "style",
@@ -102,7 +102,7 @@ function svgTextOf(element: Element, frame: DOMRect): SVGTextElement {
 }
 
 function backgroundRect(view: Element): SVGRectElement {
-  const rect = document.createElementNS(SVG, "rect");
+  const rect = document.createElementNS(SVG_NAMESPACE, "rect");
   rect.setAttribute("x", String(-MARGIN));
   rect.setAttribute("y", String(-MARGIN));
   rect.setAttribute("width", "100%");
@@ -113,15 +113,15 @@ function backgroundRect(view: Element): SVGRectElement {
 
 /** Return the first non-transparent background colour of the element or its ancestors, or else white. */
 function backgroundOf(view: Element): string {
-  for (let at: Element | null = view; at; at = at.parentElement) {
-    const colour = getComputedStyle(at).backgroundColor;
+  for (let element: Element | null = view; element; element = element.parentElement) {
+    const colour = getComputedStyle(element).backgroundColor;
     if (colour && colour !== "transparent" && !/, 0\)$/.test(colour)) return colour;
   }
   return "white";
 }
 
 function imageOf(canvas: HTMLCanvasElement): SVGImageElement {
-  const image = document.createElementNS(SVG, "image");
+  const image = document.createElementNS(SVG_NAMESPACE, "image");
   image.setAttribute("href", canvas.toDataURL("image/png"));
   image.setAttribute("preserveAspectRatio", "none");
   image.setAttribute("style", `image-rendering: ${getComputedStyle(canvas).imageRendering}`);
@@ -161,16 +161,16 @@ async function pngOf(svg: SVGSVGElement, scale = 2): Promise<Blob> {
   const canvas = document.createElement("canvas");
   canvas.width = svg.width.baseVal.value * scale;
   canvas.height = svg.height.baseVal.value * scale;
-  const pen = canvas.getContext("2d")!;
-  pen.drawImage(image, 0, 0, canvas.width, canvas.height);
+  const context = canvas.getContext("2d")!;
+  context.drawImage(image, 0, 0, canvas.width, canvas.height);
   return new Promise((resolve, reject) =>
     canvas.toBlob((blob) => (blob ? resolve(blob) : reject(new Error("The image is too large."))), "image/png"),
   );
 }
 
 /** Download the drawings in `view` as one image, with `caption` below. `name` is the file name without extension. */
-export async function saveImage(view: Element, form: "svg" | "png", name: string, caption: string): Promise<void> {
+export async function saveImage(view: Element, format: "svg" | "png", name: string, caption: string): Promise<void> {
   const image = viewToSvg(view, caption);
-  const file = form === "svg" ? new Blob([serializeSvg(image)], { type: "image/svg+xml" }) : await pngOf(image);
-  download(`${name}.${form}`, file);
+  const file = format === "svg" ? new Blob([serializeSvg(image)], { type: "image/svg+xml" }) : await pngOf(image);
+  download(`${name}.${format}`, file);
 }

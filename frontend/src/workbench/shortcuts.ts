@@ -6,24 +6,36 @@ import { MARK_KINDS } from "../run/history";
 import { isUp } from "../run/peers";
 import type { Run } from "../run/run.svelte";
 import { viewsOf } from "../views";
+import { BACKWARD, FORWARD } from "./timeline/axis";
 
 /** Keys that act only once while they are held down. */
 const NO_REPEAT = ["f", " ", ".", "b", "B"];
 
+/** How many ticks an arrow key moves the cursor while Shift is held. */
+const LONG_STEP_TICKS = 10;
+const FASTER = 1;
+const SLOWER = -1;
+/** The `detail` of a mouse event for the second click of a double click. */
+const SECOND_CLICK = 2;
+
 type Shortcuts = Record<string, () => void>;
 
+/** Whether a click is the second or a later click of a double or triple click. */
+export const isRepeatedClick = (event: MouseEvent): boolean => event.detail >= SECOND_CLICK;
+
 /** The button that was last clicked with the pointer. Space should play or pause the run, not press it again. */
-let clicked: Element | null = null;
+let clickedButton: Element | null = null;
 
 /** Remember which button was clicked, so that `handleRunKey` can stop the space key from pressing it again. */
 export function noteClick({ target }: PointerEvent): void {
-  clicked = target instanceof Element ? target.closest("button") : null;
+  clickedButton = target instanceof Element ? target.closest("button") : null;
 }
 
 /** Handle a key press on a run's page. The shortcuts move the cursor, switch views, crash a peer, undo, and more. */
 export function handleRunKey(run: Run, event: KeyboardEvent): void {
-  if (event.key === "Tab") clicked = null;
-  if (event.key === " " && event.target === clicked && !clicked?.closest("dialog")) (clicked as HTMLElement).blur();
+  if (event.key === "Tab") clickedButton = null;
+  if (event.key === " " && event.target === clickedButton && !clickedButton?.closest("dialog"))
+    (clickedButton as HTMLElement).blur();
   if (event.key === "z" && (event.ctrlKey || event.metaKey) && !inField(event)) {
     event.preventDefault();
     if (!event.repeat) void run.undo();
@@ -32,17 +44,19 @@ export function handleRunKey(run: Run, event: KeyboardEvent): void {
   const digit = /^Digit([1-9])$/.exec(event.code)?.[1];
   const kind = digit && MARK_KINDS[Number(digit)]?.[0];
   const views = viewsOf(run).flatMap(({ key, name, includes }) =>
-    [key, includes?.key ?? key].map((one) => [one, () => (run.focus.tab = name === "ring" ? null : name)] as const),
+    [key, includes?.key ?? key].map(
+      (shortcut) => [shortcut, () => (run.focus.tab = name === "ring" ? null : name)] as const,
+    ),
   );
   runShortcut(event, {
     ...timeKeys(run, event),
     ...Object.fromEntries(views),
     B: () => run.disabledReason === null && void run.branch(),
-    "+": () => run.changeSpeed(1),
-    "-": () => run.changeSpeed(-1),
+    "+": () => run.changeSpeed(FASTER),
+    "-": () => run.changeSpeed(SLOWER),
     f: () => run.selection?.type === "peer" && void crash(run, run.selection.peer),
     Escape: () => (run.focus.why === null ? run.selectPeer(null) : run.closeWhy()),
-    ...(kind ? { [event.key]: () => run.toMark(event.shiftKey ? -1 : 1, kind) } : {}),
+    ...(kind ? { [event.key]: () => run.toMark(event.shiftKey ? BACKWARD : FORWARD, kind) } : {}),
   });
 }
 
@@ -60,15 +74,15 @@ export const handleTimeKey = (cursor: Cursor, event: KeyboardEvent): void =>
 function timeKeys(cursor: Cursor, event: KeyboardEvent): Shortcuts {
   const onControl = document.activeElement?.matches("button, a");
   return {
-    ArrowLeft: () => cursor.move(event.shiftKey ? -10 : -1),
-    ArrowRight: () => cursor.move(event.shiftKey ? 10 : 1),
+    ArrowLeft: () => cursor.move(event.shiftKey ? -LONG_STEP_TICKS : -1),
+    ArrowRight: () => cursor.move(event.shiftKey ? LONG_STEP_TICKS : 1),
     ...cursor.zoom.keys(cursor.tick),
     Home: () => cursor.goTo(0),
     End: () => (event.shiftKey ? cursor.skipToEnd() : cursor.goToEnd()),
-    n: () => cursor.toMark(1),
-    p: () => cursor.toMark(-1),
-    PageDown: () => cursor.toMark(1),
-    PageUp: () => cursor.toMark(-1),
+    n: () => cursor.toMark(FORWARD),
+    p: () => cursor.toMark(BACKWARD),
+    PageDown: () => cursor.toMark(FORWARD),
+    PageUp: () => cursor.toMark(BACKWARD),
     ".": () => cursor.togglePlay(),
     b: () => cursor.togglePlay(),
     ...(onControl ? {} : { " ": () => cursor.togglePlay() }),

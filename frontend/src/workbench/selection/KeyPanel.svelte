@@ -6,12 +6,13 @@
 
   let { run, name }: { run: Run; name: string } = $props();
 
+  const MAX_RECENT_OPERATIONS = 6;
   const RANKS = ["primary", "secondary", "tertiary"];
-  const key = $derived(run.keys.find((one) => one.key === name) ?? null);
+  const key = $derived(run.keys.find((candidate) => candidate.key === name) ?? null);
   const recent = $derived(
     run.operations
       .filter((operation) => operation.key === name)
-      .slice(-6)
+      .slice(-MAX_RECENT_OPERATIONS)
       .reverse(),
   );
   const isKnown = $derived(!run.unknown.has("keys"));
@@ -20,11 +21,11 @@
     key ? [...key.holders, ...key.stale].filter((peer) => !key.replicas.includes(peer)) : [],
   );
   /** The selected operation, if its coordinator sent it to a peer that is not an actual replica of the key. */
-  const misled = $derived(
+  const misroutedOperation = $derived(
     key && isKnown && run.operation?.replicas.some((peer) => !key.replicas.includes(peer)) ? run.operation : null,
   );
 
-  function stateOn(peer: number): [words: string, tone: string] {
+  function describeCopy(peer: number): [words: string, tone: string] {
     if (key!.holders.includes(peer)) return ["has a copy", "good"];
     if (key!.stale.includes(peer)) return ["stale", "doubtful"];
     if (crashed.includes(peer)) return ["crashed", "doubtful"];
@@ -41,7 +42,7 @@
     </h3>{/if}
   <ol>
     {#each run.has.ring ? key.replicas : otherHolders as peer, rank (peer)}
-      {@const [words, tone] = stateOn(peer)}
+      {@const [words, tone] = describeCopy(peer)}
       <li>
         <span class="rank" aria-hidden="true">{run.has.ring ? rank + 1 : "•"}</span>
         <button class="link" onclick={() => run.selectPeer(peer)}>Peer {peer}</button>
@@ -52,11 +53,12 @@
       </li>
     {/each}
   </ol>
-  {#if misled}
+  {#if misroutedOperation}
     <p class="notice small">
-      <strong>Peer {misled.coordinator} believed in another set.</strong>
-      By its member list at tick {misled.started} the replicas were {joinWords(misled.replicas)}, so the {misled.kind} went
-      there.
+      <strong>Peer {misroutedOperation.coordinator} believed in another set.</strong>
+      By its member list at tick {misroutedOperation.started} the replicas were {joinWords(
+        misroutedOperation.replicas,
+      )}, so the {misroutedOperation.kind} went there.
     </p>
   {/if}
   {#if run.has.ring && otherHolders.length}

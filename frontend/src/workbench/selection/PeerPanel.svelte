@@ -28,7 +28,7 @@
     const all = peerAppearances(shown, peer, limits)
       .map((appearance, i) => ({ status: appearance.status, member: i + 1, age: ageOf(shown, peer, i + 1) }))
       .filter(({ member }) => member !== peer);
-    return all.length > MAX_MEMBERS ? all.filter((one) => one.status !== "alive").slice(0, MAX_MEMBERS) : all;
+    return all.length > MAX_MEMBERS ? all.filter((entry) => entry.status !== "alive").slice(0, MAX_MEMBERS) : all;
   });
   const attributes = $derived(Object.entries(shown.attributes[peer - 1] ?? {}));
   const { timers = [], lists = [] } = $derived(shown.looks[peer - 1] ?? {});
@@ -38,10 +38,10 @@
       run.marks.find((mark) => mark.lane === "error" && mark.peer === peer && mark.tick === view.since),
   );
   const listedOnly = $derived(run.unknown.has("ages") || !run.has.gossip);
-  const share = (age: number) =>
+  const meterPercent = (age: number) =>
     `${age === NOT_LISTED ? 0 : Math.min(100, (100 * age) / Math.max(1, limits.t_cleanup))}%`;
 
-  function words(status: string, age: number): string {
+  function describeEntry(status: string, age: number): string {
     if (status === "unlisted") return "not listed";
     if (!run.has.gossip) return status === "suspected" ? status : "trusted";
     return listedOnly ? "listed" : status === "suspected" ? `suspected, ${age}` : `${age} ago`;
@@ -116,11 +116,11 @@
               <button class="link" onclick={() => run.selectPeer(member)}>{member}</button>
               {#if !listedOnly}
                 <span class="meter" aria-hidden="true">
-                  <i class={status} style:width={share(age)}></i>
-                  <i class="limit" style:left={share(limits.t_fail)}></i>
+                  <i class={status} style:width={meterPercent(age)}></i>
+                  <i class="limit" style:left={meterPercent(limits.t_fail)}></i>
                 </span>
               {/if}
-              <span class="small {status === 'suspected' ? 'doubtful' : 'quiet'}">{words(status, age)}</span>
+              <span class="small {status === 'suspected' ? 'doubtful' : 'quiet'}">{describeEntry(status, age)}</span>
             </li>
           {/each}
         </ul>

@@ -14,7 +14,7 @@
   <div class="small">
     <h3 class="small">Not in the log</h3>
     <ul class="quiet">
-      {#each [...run.unknown] as what (what)}<li>{UNKNOWN_TEXTS[what]}</li>{/each}
+      {#each [...run.unknown] as topic (topic)}<li>{UNKNOWN_TEXTS[topic]}</li>{/each}
     </ul>
   </div>
 {/if}

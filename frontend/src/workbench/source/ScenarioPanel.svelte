@@ -21,22 +21,22 @@
 
   /** The value of the drop-down option for this run's scenario, used if the server does not list that scenario. */
   const THIS_RUN = "";
-  let list: readonly ScenarioInfo[] = $state.raw([]);
+  let scenarios: readonly ScenarioInfo[] = $state.raw([]);
   let chosen = $state(THIS_RUN);
   let keepsNode = $state(true);
   let seed: number | null = $state(null);
 
   const info = $derived(run.info!);
-  const listed = $derived(list.find(({ name, text }) => name === info.name && text === info.scenario));
-  const current = $derived(list.find((scenario) => scenario.name === chosen));
+  const listed = $derived(scenarios.find(({ name, text }) => name === info.name && text === info.scenario));
+  const current = $derived(scenarios.find((scenario) => scenario.name === chosen));
 
   /** Whether the user can choose between this run's node and the built-in store, as the scenario names no node. */
-  const hasChoice = $derived(run.node !== null && current !== undefined && !namesNode(current.text));
+  const canChooseNode = $derived(run.node !== null && current !== undefined && !namesNode(current.text));
 
   onMount(async () => {
     seed = untrack(() => info.seed);
     try {
-      list = await readScenarios();
+      scenarios = await readScenarios();
       chosen = listed?.name ?? THIS_RUN;
     } catch (error) {
       if (error instanceof ApiError) showToast(error.problem.detail, "The scenarios could not be loaded", "bad");
@@ -45,7 +45,8 @@
 
   function start(event: SubmitEvent) {
     event.preventDefault();
-    if (hasChoice && keepsNode) return void scenarioLoader.withNode(current!, run.node!.reference, seed ?? undefined);
+    if (canChooseNode && keepsNode)
+      return void scenarioLoader.withNode(current!, run.node!.reference, seed ?? undefined);
     void (chosen === THIS_RUN
       ? scenarioLoader.again(info, seed ?? undefined)
       : scenarioLoader.scenario(chosen, seed ?? undefined));
@@ -75,10 +76,10 @@
     Scenario
     <select aria-label="Scenario" bind:value={chosen}>
       {#if !listed}<option value={THIS_RUN}>{info.name}, as in this run</option>{/if}
-      {#each list as scenario (scenario.name)}<option value={scenario.name}>{scenario.name}</option>{/each}
+      {#each scenarios as scenario (scenario.name)}<option value={scenario.name}>{scenario.name}</option>{/each}
     </select>
   </label>
-  {#if hasChoice}
+  {#if canChooseNode}
     <label>
       The peers run
       <select bind:value={keepsNode}>

@@ -10,29 +10,33 @@
   import { branchName } from "../../run/family";
   import type { TimeAxis } from "./axis";
   import { describeBranch, layoutTree, emptyUntil, type BranchRow } from "./branches";
+  import { PHONE_WIDTH } from "./lanes";
 
   let { run, axis }: { run: Run; axis: TimeAxis } = $props();
 
   /** The time between updates of the tree while another branch is running. */
-  const POLL_INTERVAL = 4_000;
+  const POLL_INTERVAL_MS = 4_000;
+  /** The tree starts expanded in a window that is wider than a phone and at least this high, in pixels. */
+  const MIN_HEIGHT_TO_EXPAND = 1100;
   let renaming: string | null = $state(null);
-  let shown = $state(
-    (localStorage.getItem("fold.branches") ?? (innerWidth > 760 && innerHeight >= 1100 ? "open" : "shut")) === "open",
-  );
+  const isLargeWindow = innerWidth > PHONE_WIDTH && innerHeight >= MIN_HEIGHT_TO_EXPAND;
+  let shown = $state((localStorage.getItem("fold.branches") ?? (isLargeWindow ? "open" : "shut")) === "open");
   let list: HTMLElement | undefined = $state();
 
   const family = $derived(
-    run.family.map((one) => (one.id === run.id ? { ...one, tick: run.end, state: run.info!.state } : one)),
+    run.family.map((branch) => (branch.id === run.id ? { ...branch, tick: run.end, state: run.info!.state } : branch)),
   );
   const rows = $derived(layoutTree(family));
-  const own = $derived(rows.find((row) => row.run.id === run.id));
-  const partner = $derived(own && (own.parent === null ? rows.find((row) => row !== own) : rows[own.parent]));
-  const share = (tick: number) => Math.max(0, Math.min(1, axis.shareOf(tick)));
-  const isOtherRunning = $derived(family.some((one) => one.id !== run.id && one.state === "running"));
+  const currentRow = $derived(rows.find((row) => row.run.id === run.id));
+  const comparedRow = $derived(
+    currentRow && (currentRow.parent === null ? rows.find((row) => row !== currentRow) : rows[currentRow.parent]),
+  );
+  const positionOf = (tick: number) => Math.max(0, Math.min(1, axis.shareOf(tick)));
+  const isOtherRunning = $derived(family.some((branch) => branch.id !== run.id && branch.state === "running"));
 
   $effect(() => {
     if (!isOtherRunning) return;
-    const timer = setInterval(() => void run.loadFamily(), POLL_INTERVAL);
+    const timer = setInterval(() => void run.loadFamily(), POLL_INTERVAL_MS);
     return () => clearInterval(timer);
   });
 
@@ -46,20 +50,20 @@
 
   function onKey(event: KeyboardEvent, row: BranchRow) {
     const links = [...list!.querySelectorAll<HTMLElement>("a")];
-    const at = links.indexOf(event.currentTarget as HTMLElement);
-    const does: Record<string, () => void> = {
-      ArrowDown: () => links[at + 1]?.focus(),
-      ArrowUp: () => links[at - 1]?.focus(),
+    const index = links.indexOf(event.currentTarget as HTMLElement);
+    const handlers: Record<string, () => void> = {
+      ArrowDown: () => links[index + 1]?.focus(),
+      ArrowUp: () => links[index - 1]?.focus(),
       F2: () => (renaming = row.run.id),
       Delete: () => row.parent !== null && void remove(row),
     };
-    if (!does[event.key]) return;
+    if (!handlers[event.key]) return;
     event.preventDefault();
-    does[event.key]!();
+    handlers[event.key]!();
   }
 
   /** Handle a key press in the rename field. Enter saves the name, and Escape cancels. */
-  function nameKey(event: KeyboardEvent & { currentTarget: HTMLInputElement }, row: BranchRow) {
+  function onRenameKey(event: KeyboardEvent & { currentTarget: HTMLInputElement }, row: BranchRow) {
     if (event.key !== "Enter" && event.key !== "Escape") return;
     event.preventDefault();
     event.stopPropagation();
@@ -99,12 +103,12 @@
       name: "Undo",
       run: () =>
         void attempt(async () => {
-          const again = await startRun({ name, text: conf, tick, paused: true, parent, forked_at, label });
-          router.go(runRoute(again.id, back));
+          const restored = await startRun({ name, text: conf, tick, paused: true, parent, forked_at, label });
+          router.go(runRoute(restored.id, back));
         }),
     });
-    const above = rows.find((one) => one.run.id === parent);
-    if (row.run.id === run.id) router.go(above ? routeTo(above) : START);
+    const parentRow = rows.find((candidate) => candidate.run.id === parent);
+    if (row.run.id === run.id) router.go(parentRow ? routeTo(parentRow) : START);
     else await run.loadFamily();
   }
 </script>
@@ -116,19 +120,19 @@
         <span class="arrow" class:shown><Icon name="chevron" size={0.625} /></span>Branches
         <span class="quiet">{rows.length}</span>
       </button>
-      {#if shown && own}
+      {#if shown && currentRow}
         <button class="bare small quiet" onclick={() => (renaming = run.id)}>
           <Icon name="pencil" size={0.75} />Rename
         </button>
-        {#if own.parent !== null}
-          <button class="bare small quiet" onclick={() => void remove(own)}>
+        {#if currentRow.parent !== null}
+          <button class="bare small quiet" onclick={() => void remove(currentRow)}>
             <Icon name="cross" size={0.75} />Delete
           </button>
         {/if}
-        {#if partner}
-          {@const both = { name: "compare", a: partner.run.id, b: run.id, tick: run.cursor } as const}
-          <button class="bare small quiet" onclick={() => router.go(both)}>
-            <Icon name="differs" size={0.75} />Compare with {branchName(partner.run)}
+        {#if comparedRow}
+          {@const compareRoute = { name: "compare", a: comparedRow.run.id, b: run.id, tick: run.cursor } as const}
+          <button class="bare small quiet" onclick={() => router.go(compareRoute)}>
+            <Icon name="differs" size={0.75} />Compare with {branchName(comparedRow.run)}
           </button>
         {/if}
       {/if}
@@ -144,14 +148,14 @@
                 aria-label="Name of the branch"
                 maxlength="80"
                 value={branchName(row.run)}
-                onkeydown={(event) => nameKey(event, row)}
+                onkeydown={(event) => onRenameKey(event, row)}
                 onblur={(event) => void rename(row, event.currentTarget.value.trim())}
                 {@attach (field) => (field.focus(), field.select())}
               />
             {:else}
               <a
                 class="name small"
-                style:width="calc(4.75rem + {share(emptyUntil(rows, i))} * (100% - 6.25rem))"
+                style:width="calc(4.75rem + {positionOf(emptyUntil(rows, i))} * (100% - 6.25rem))"
                 href={formatUrl(routeTo(row))}
                 data-branch={row.run.id}
                 aria-current={current ? "page" : undefined}
@@ -165,13 +169,16 @@
             {/if}
             <span class="track" aria-hidden="true">
               {#if row.parent !== null}
-                <span class="stem" style:left="{share(row.from) * 100}%" style:height="{(i - row.parent) * 100}%"
+                <span class="stem" style:left="{positionOf(row.from) * 100}%" style:height="{(i - row.parent) * 100}%"
                 ></span>
               {/if}
-              <span class="line" style:left="{share(row.from) * 100}%" style:right="{(1 - share(row.to)) * 100}%"
+              <span
+                class="line"
+                style:left="{positionOf(row.from) * 100}%"
+                style:right="{(1 - positionOf(row.to)) * 100}%"
               ></span>
-              <span class="head {row.run.state}" style:left="{share(row.to) * 100}%"></span>
-              {#if current}<span class="cursor" style:left="{share(run.tick) * 100}%"></span>{/if}
+              <span class="head {row.run.state}" style:left="{positionOf(row.to) * 100}%"></span>
+              {#if current}<span class="cursor" style:left="{positionOf(run.tick) * 100}%"></span>{/if}
             </span>
           </li>
         {/each}

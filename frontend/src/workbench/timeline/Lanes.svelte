@@ -7,7 +7,7 @@
   import { scale } from "../../ui/theme.svelte";
   import { ZOOM_HINT, zoomable } from "../../ui/zoom.svelte";
   import type { TimeAxis } from "./axis";
-  import { lanePaths, type LaneView, marksNear } from "./lanes";
+  import { lanePaths, type LaneView, marksNear, PHONE_WIDTH } from "./lanes";
 
   let {
     lanes,
@@ -22,33 +22,42 @@
     axis: TimeAxis;
   } = $props();
 
+  /** The margin at each end of the axis, in SVG units. */
+  const MARGIN = 8;
+  /** The height of the tick labels below the lanes, in SVG units. */
+  const LABELS_HEIGHT = 20;
+  /** The tooltip lists the marks within this distance of the pointer, in SVG units. */
+  const HOVER_RADIUS = 5;
+
   let outerWidth = $state(0);
-  let screen = $state(1440);
+  let windowWidth = $state(1440);
   let dragging = $state(false);
   let hover: number | null = $state(null);
 
   const { ticks, zoom, tick: cursor } = $derived(time);
   const live = $derived(lastTickOf(time.end));
   const width = $derived(outerWidth / scale.value);
-  const narrow = $derived(screen <= 760);
-  const LANE = $derived(narrow ? 12 : Math.max(16, 48 / lanes.length));
-  const inner = $derived(Math.max(1, width - 16));
-  const height = $derived(lanes.length * LANE + 20);
-  const bottom = $derived(lanes.length * LANE);
-  const xOf = $derived((tick: number) => 8 + axis.shareOf(tick) * inner);
-  const valueAt = (pixels: number) => axis.tickAt((pixels / scale.value - 8) / inner);
+  const narrow = $derived(windowWidth <= PHONE_WIDTH);
+  const laneHeight = $derived(narrow ? 12 : Math.max(16, 48 / lanes.length));
+  const axisWidth = $derived(Math.max(1, width - 2 * MARGIN));
+  const height = $derived(lanes.length * laneHeight + LABELS_HEIGHT);
+  const bottom = $derived(lanes.length * laneHeight);
+  const xOf = $derived((tick: number) => MARGIN + axis.shareOf(tick) * axisWidth);
+  const valueAt = (pixels: number) => axis.tickAt((pixels / scale.value - MARGIN) / axisWidth);
   const hovered = $derived(
-    hover === null ? [] : marksNear(lanes, hover, Math.max(1, axis.tickAt(axis.shareOf(hover) + 5 / inner) - hover)),
+    hover === null
+      ? []
+      : marksNear(lanes, hover, Math.max(1, axis.tickAt(axis.shareOf(hover) + HOVER_RADIUS / axisWidth) - hover)),
   );
   /** The ticks that get a label on the axis. The roundest numbers come first, and others fill the remaining gaps. */
-  const numbers = $derived.by(() => {
-    const apart = 70;
-    const quiet = axis.quiet.reduce((sum, [from, to]) => sum + to - from, 0);
-    const finest = (Math.max(zoom.span - quiet, zoom.span / 10) * apart) / inner;
+  const labelledTicks = $derived.by(() => {
+    const labelSpacing = 70;
+    const quietTicks = axis.quiet.reduce((sum, [from, to]) => sum + to - from, 0);
+    const finest = (Math.max(zoom.span - quietTicks, zoom.span / 10) * labelSpacing) / axisWidth;
     const kept: number[] = [];
     for (const step of [10, 2, 1])
       for (const tick of roundNumbers(zoom.from, zoom.to, step * finest))
-        if (kept.every((other) => Math.abs(xOf(other) - xOf(tick)) >= 0.6 * apart)) kept.push(tick);
+        if (kept.every((other) => Math.abs(xOf(other) - xOf(tick)) >= 0.6 * labelSpacing)) kept.push(tick);
     return kept;
   });
 
@@ -62,7 +71,7 @@
     untrack(() => zoom.reveal(cursor));
   });
 
-  function down(event: PointerEvent) {
+  function onPointerDown(event: PointerEvent) {
     // Only the main button or the first finger drags. A second finger zooms.
     dragging = event.isPrimary && !event.button;
     if (!dragging) return;
@@ -70,21 +79,21 @@
     if (event.pointerType !== "touch") time.goToMark(tickAt(event));
   }
 
-  function up(event: PointerEvent) {
+  function onPointerUp(event: PointerEvent) {
     if (dragging) time.goToMark(tickAt(event));
     dragging = false;
   }
 
-  function move(event: PointerEvent) {
+  function onPointerMove(event: PointerEvent) {
     hover = tickAt(event);
     if (dragging) time.goToMark(hover);
   }
 </script>
 
-<svelte:window bind:innerWidth={screen} />
+<svelte:window bind:innerWidth={windowWidth} />
 <div class="lanes" data-picture="timeline">
   {#if !narrow}
-    <div class="names small quiet" aria-hidden="true" style:line-height="{LANE * scale.value}px">
+    <div class="names small quiet" aria-hidden="true" style:line-height="{laneHeight * scale.value}px">
       {#each lanes as lane (lane.name)}<div data-picture-text>{lane.name}</div>{/each}
     </div>
   {/if}
@@ -100,9 +109,9 @@
     bind:clientWidth={outerWidth}
     style:height="{height * scale.value}px"
     {@attach zoomable(zoom, valueAt, () => cursor)}
-    onpointerdown={down}
-    onpointermove={move}
-    onpointerup={up}
+    onpointerdown={onPointerDown}
+    onpointermove={onPointerMove}
+    onpointerup={onPointerUp}
     onpointercancel={() => (dragging = false)}
     onpointerleave={() => (hover = null)}
   >
@@ -119,26 +128,26 @@
           <path class="since-line" d="M{xOf(since)} 0V{bottom}" />
         {/if}
         {#each lanes as lane, i (lane.name)}
-          <path class="base" d="M8 {(i + 1) * LANE}H{8 + inner}" />
+          <path class="base" d="M{MARGIN} {(i + 1) * laneHeight}H{MARGIN + axisWidth}" />
           {#each lane.bands as band (band.from)}
             <rect
               class="band"
               x={xOf(band.from)}
-              y={i * LANE + 2}
+              y={i * laneHeight + 2}
               width={Math.max(1.5, xOf(band.to) - xOf(band.from))}
-              height={LANE - 3}
+              height={laneHeight - 3}
               fill-opacity={0.25 + 0.6 * Math.min(1, band.share * 2)}
             />
           {/each}
-          {#each lanePaths( lane.marks.filter( ({ tick }) => zoom.shows(tick) ), (i + 0.5) * LANE, xOf ) as [sign, path] (sign)}<path
-              class="marks {sign}"
+          {#each lanePaths( lane.marks.filter( ({ tick }) => zoom.shows(tick) ), (i + 0.5) * laneHeight, xOf ) as [shape, path] (shape)}<path
+              class="marks {shape}"
               d={path}
             />{/each}
         {/each}
         {#each axis.quiet as [from, to] (from)}
           <path class="shortened" d="M{xOf(from)} {bottom}H{xOf(to)}" />
         {/each}
-        {#each numbers as tick (tick)}
+        {#each labelledTicks as tick (tick)}
           <path class="base" d="M{xOf(tick)} {bottom}v4" />
           <text
             x={xOf(tick)}

@@ -3,6 +3,7 @@
   import type { Snippet } from "svelte";
   import type { Cursor } from "../../run/cursor.svelte";
   import Icon, { type IconName } from "../../ui/Icon.svelte";
+  import { BACKWARD, FORWARD } from "./axis";
 
   let {
     time,
@@ -32,14 +33,16 @@
   } = $props();
 </script>
 
-{#snippet button(icon: IconName, name: string, key: string, go: () => void, rare = false)}
-  <button class="bare" class:rare aria-label={name} title="{name} ({key})" onclick={go}><Icon name={icon} /></button>
+{#snippet button(icon: IconName, name: string, key: string, action: () => void, rare = false)}
+  <button class="bare" class:rare aria-label={name} title="{name} ({key})" onclick={action}>
+    <Icon name={icon} />
+  </button>
 {/snippet}
 
 <div class="transport">
   <div class="buttons">
     {#if mark}
-      {@render button("previous", `Previous ${mark}`, "p", () => time.toMark(-1), true)}
+      {@render button("previous", `Previous ${mark}`, "p", () => time.toMark(BACKWARD), true)}
     {/if}
     {@render button("back", "One tick back", "←", () => time.move(-1))}
     <button
@@ -53,7 +56,7 @@
     </button>
     {@render button("forward", "One tick forward", "→", () => time.move(1))}
     {#if mark}
-      {@render button("next", `Next ${mark}`, "n", () => time.toMark(1), true)}
+      {@render button("next", `Next ${mark}`, "n", () => time.toMark(FORWARD), true)}
     {:else}
       {@render button("end", "Skip to the end", "Shift End", () => time.skipToEnd())}
     {/if}

@@ -11,12 +11,15 @@
   import Menu from "../../ui/Menu.svelte";
   import { ZOOM_HINT } from "../../ui/zoom.svelte";
   import type { Lane, Mark } from "../../wire";
+  import { BACKWARD, FORWARD } from "./axis";
   import Branches from "./Branches.svelte";
   import Lanes from "./Lanes.svelte";
   import { axisOf, type LaneMark, type LaneView } from "./lanes";
   import PlaybackControls from "./PlaybackControls.svelte";
 
   let { run }: { run: Run } = $props();
+
+  const ZOOM_FACTOR = 4;
 
   /** The ticks in which operations failed, and the course's test expected every one of those failures. */
   const expectedTicks = $derived.by(() => {
@@ -25,13 +28,13 @@
     for (const { transaction, ended } of failed) if (!run.expected.has(transaction)) ticks.delete(ended);
     return ticks;
   });
-  const judge = (mark: Mark): LaneMark =>
+  const labelIfExpected = (mark: Mark): LaneMark =>
     mark.lane === "unserved" && expectedTicks.has(mark.tick)
       ? { ...mark, lane: "expected", text: `Expected: ${mark.text}` }
       : mark;
   const lane = (name: string, kinds: Lane[], bands: readonly LossBand[] = []): LaneView => ({
     name,
-    marks: run.marks.filter((mark) => kinds.includes(mark.lane)).map(judge),
+    marks: run.marks.filter((mark) => kinds.includes(mark.lane)).map(labelIfExpected),
     bands,
   });
   const markLanes = $derived([
@@ -55,11 +58,11 @@
     [...markLanes, network, violations].filter(({ marks, bands }, i) => i === 0 || marks.length + bands.length),
   );
   /** The last tick at which a check or fault is scheduled. If no check is scheduled, it is the run's last tick. */
-  const due = $derived.by(() => {
+  const lastDueTick = $derived.by(() => {
     const known = checksOf(run.lastGrade).flatMap(({ tick }) => (tick !== null && tick < run.ticks - 1 ? tick : []));
     return known.length ? Math.max(...known, ...run.info!.faults.map(({ tick }) => tick)) : run.ticks - 1;
   });
-  const axis = $derived(axisOf(lanes, run, due));
+  const axis = $derived(axisOf(lanes, run, lastDueTick));
   const kinds = $derived.by(() => {
     const { lists, clients } = run.has;
     const exists: Partial<Record<MarkKind, boolean>> = {
@@ -104,10 +107,14 @@
             {#each kinds as [kind, name] (kind)}<option value={kind}>{name}</option>{/each}
           </select>
         </label>
-        <button class="bare" title="p" onclick={() => run.toMark(-1)}><Icon name="previous" />Previous mark</button>
-        <button class="bare" title="n" onclick={() => run.toMark(1)}><Icon name="next" />Next mark</button>
+        <button class="bare" title="p" onclick={() => run.toMark(BACKWARD)}>
+          <Icon name="previous" />Previous mark
+        </button>
+        <button class="bare" title="n" onclick={() => run.toMark(FORWARD)}><Icon name="next" />Next mark</button>
         <hr />
-        <button class="bare" title={ZOOM_HINT} onclick={() => run.zoom.by(4, run.tick)}>Zoom to the cursor</button>
+        <button class="bare" title={ZOOM_HINT} onclick={() => run.zoom.by(ZOOM_FACTOR, run.tick)}>
+          Zoom to the cursor
+        </button>
         <button class="bare" title="Back to the first tick (Home)" onclick={() => run.goTo(0)}>Rewind</button>
         {#if run.isSimulated}
           <hr />

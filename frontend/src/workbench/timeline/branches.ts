@@ -17,9 +17,9 @@ export interface BranchRow {
  *
  * The line is either the row's own, or a vertical line that passes through the row to a branch further down.
  */
-export function emptyUntil(rows: readonly BranchRow[], at: number): number {
-  const passing = rows.filter(({ parent }, i) => i > at && parent !== null && parent < at);
-  return Math.min(rows[at]!.from, ...passing.map((row) => row.from));
+export function emptyUntil(rows: readonly BranchRow[], index: number): number {
+  const passing = rows.filter(({ parent }, i) => i > index && parent !== null && parent < index);
+  return Math.min(rows[index]!.from, ...passing.map((row) => row.from));
 }
 
 /**
@@ -29,17 +29,17 @@ export function emptyUntil(rows: readonly BranchRow[], at: number): number {
  * passes to their left and crosses nothing. A branch whose parent was deleted becomes a root.
  */
 export function layoutTree(family: readonly RunInfo[]): BranchRow[] {
-  const known = new Set(family.map((run) => run.id));
+  const ids = new Set(family.map((run) => run.id));
   const rows: BranchRow[] = [];
-  const place = (run: RunInfo, parent: number | null) => {
+  const addRows = (run: RunInfo, parent: number | null) => {
     const from = run.forked_at ?? 0;
     rows.push({ run, parent, from, to: Math.max(from, run.tick) });
-    const own = rows.length - 1;
+    const rowIndex = rows.length - 1;
     const children = family.filter((child) => child.parent === run.id);
     children.sort((a, b) => (b.forked_at ?? 0) - (a.forked_at ?? 0));
-    for (const child of children) place(child, own);
+    for (const child of children) addRows(child, rowIndex);
   };
-  for (const run of family) if (run.parent === null || !known.has(run.parent)) place(run, null);
+  for (const run of family) if (run.parent === null || !ids.has(run.parent)) addRows(run, null);
   return rows;
 }
 

@@ -9,6 +9,9 @@ import { type TimeAxis, timeAxis } from "./axis";
 import type { LossBand } from "../../run/history";
 import type { Lane } from "../../wire";
 
+/** The widest window that gets the phone layout, in pixels. The style sheets use the same value. */
+export const PHONE_WIDTH = 760;
+
 export type MarkShape = "cross" | "expected" | "diamond" | "bar" | "tick" | "flag" | "triangle";
 
 export interface LaneMark {
@@ -50,7 +53,7 @@ const SHAPE_PATHS: Record<MarkShape, (x: number, y: number) => string> = {
 };
 
 /** The distance in pixels between marks of different shapes in the same tick. */
-const APART = 7;
+const MARK_SPACING = 7;
 
 /**
  * Return the SVG path data for the marks of one lane, as one path per shape.
@@ -69,22 +72,22 @@ export function lanePaths(
   const paths = new Map<MarkShape, string>();
   const byTick = new Map<number, Set<MarkShape>>();
   for (const { tick, lane } of marks) byTick.set(tick, (byTick.get(tick) ?? new Set<MarkShape>()).add(SHAPES[lane]));
-  for (const [tick, signs] of byTick)
-    [...signs].forEach((sign, i) => {
-      const x = Math.round(xOf(tick) * 2) / 2 + (i - (signs.size - 1) / 2) * APART;
-      if (!drawn.has(`${sign}${x}`)) paths.set(sign, (paths.get(sign) ?? "") + SHAPE_PATHS[sign](x, y));
-      drawn.add(`${sign}${x}`);
+  for (const [tick, shapes] of byTick)
+    [...shapes].forEach((shape, i) => {
+      const x = Math.round(xOf(tick) * 2) / 2 + (i - (shapes.size - 1) / 2) * MARK_SPACING;
+      if (!drawn.has(`${shape}${x}`)) paths.set(shape, (paths.get(shape) ?? "") + SHAPE_PATHS[shape](x, y));
+      drawn.add(`${shape}${x}`);
     });
   return paths;
 }
 
 /** Return up to `limit` marks that are at most `maxDistance` ticks away from `tick`, the nearest first. */
-export function marksNear(lanes: readonly LaneView[], tick: number, reach: number, most = 4): LaneMark[] {
+export function marksNear(lanes: readonly LaneView[], tick: number, maxDistance: number, limit = 4): LaneMark[] {
   return lanes
     .flatMap((lane) => lane.marks)
-    .filter((mark) => Math.abs(mark.tick - tick) <= reach)
+    .filter((mark) => Math.abs(mark.tick - tick) <= maxDistance)
     .sort((a, b) => Math.abs(a.tick - tick) - Math.abs(b.tick - tick))
-    .slice(0, most);
+    .slice(0, limit);
 }
 
 /**
