@@ -175,6 +175,20 @@ def test_without_make_a_macro_of_another_target_is_left_out(tmp_path: Path, monk
     assert flags["MP2Node.cpp"] == ["-std=c++14", "-DRATE=0.5"]
 
 
+@pytest.mark.parametrize(
+    ("body", "values"),
+    [
+        ("A = 0x10, B, C = 1 << 5", {16: "A", 17: "B", 32: "C"}),
+        ("A = -1, B", {-1: "A", 0: "B"}),
+        ("A = 010, B = 0b11, C = 20u", {8: "A", 3: "B", 20: "C"}),
+        ("A = 4, B = A, C", {4: "A", 5: "C"}),
+        ("A, B = FIRST + 1, C, D = 9", {0: "A", 9: "D"}),  # Unknown values are not guessed.
+    ],
+)
+def test_enum_values_are_read_as_a_compiler_would(body: str, values: dict[int, str]) -> None:
+    assert enums([f"enum MsgTypes {{ {body} }};"]) == {"MsgTypes": values}
+
+
 def test_enums_and_loops_are_read_from_the_text() -> None:
     text = "enum class A : char { X, /* Y, */ Z = 5, W };\ntypedef enum { P, // Q\n R } B;"
     assert enums([text]) == {"A": {0: "X", 5: "Z", 6: "W"}, "B": {0: "P", 1: "R"}}

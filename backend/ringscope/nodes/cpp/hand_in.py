@@ -12,7 +12,7 @@ from posixpath import basename, splitext
 
 from ringscope.nodes.cpp.compiler_errors import Diagnostic
 from ringscope.nodes.cpp.folder import BUILD_FILES, included, units_of
-from ringscope.nodes.cpp.text import FRAMEWORK, enums, methods, without_comments
+from ringscope.nodes.cpp.text import FRAMEWORK, enum_constants, methods, without_comments
 from ringscope.nodes.loading.sources import NodeSources
 
 #: The files that the course's script submits.
@@ -188,6 +188,6 @@ def is_of_course(path: str) -> bool:
 
 def _declared(code: str) -> dict[str, str]:
     """Map each name that `code` seems to declare to a regular expression that matches its uses."""
-    constants = (name for enum in enums([code]).values() for name in enum.values())
+    constants = enum_constants(code)
     members = {name: rf"(\.|->|::)\s*{name}\b" for name in _MEMBER.findall(code)}
     return members | {name: rf"\b{name}\b" for name in (*_GLOBAL.findall(code), *constants)}

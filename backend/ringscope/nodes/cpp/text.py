@@ -1,7 +1,7 @@
 """Extract enums, methods and loops from C++ source text, without a compiler."""
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 
 #: Matches the names of the course's framework files, without the extension. A crash in them is
 #: attributed to the student's line that called them.
@@ -10,6 +10,11 @@ FRAMEWORK = re.compile(
 )
 _NO_CODE = re.compile(r"""//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])'""", re.DOTALL)
 _ENUM = re.compile(r"\benum\s+(?:class\s+|struct\s+)?(\w*)[^{;()]*\{([^}]*)\}\s*(\w*)")
+_ENUMERATOR = re.compile(r"([A-Za-z_]\w*)\s*(?:=([^,]*)|[^,]*)")
+_INTEGER = re.compile(
+    r"(?i)\(?(-?)(0x[0-9a-f]{1,16}|0b[01]{1,64}|0[0-7]{0,22}|[1-9][0-9]{0,19})[ul]*"
+    r"(?:\s*<<\s*([0-9]{1,2}))?\)?"
+)
 _LOOP = re.compile(r"\b(?:(?:for|while)\s*(?=\()|do\b)")
 _BOUNDARY = re.compile(r"[{};]|^[ \t]*#.*", re.MULTILINE)
 _METHOD = re.compile(r"\w+::(?:operator\s*[^\s(]+|~?\w+)(?=\s*\()")
@@ -22,16 +27,38 @@ def without_comments(text: str) -> str:
 
 
 def enums(texts: Iterable[str]) -> dict[str, dict[int, str]]:
-    """Return `{enum name: {value: constant name}}` for all enums in the C++ source `texts`."""
+    """Return `{enum name: {value: constant name}}` for all enums in the C++ source `texts`.
+
+    A constant is left out if its value is unknown, as after `= SOME_MACRO + 1`.
+    """
     found: dict[str, dict[int, str]] = {}
     for text in texts:
         for name, body, alias in _ENUM.findall(without_comments(text)):
-            names, number = found.setdefault(name or alias, {}), 0
-            for word, given in re.findall(r"([A-Za-z_]\w*)\s*(?:=\s*(\d+)\b)?[^,]*", body):
-                number = int(given or number)
-                names.setdefault(number, word)
-                number += 1
+            names = found.setdefault(name or alias, {})
+            known: dict[str, int] = {}
+            value: int | None = 0
+            for constant, expression in _ENUMERATOR.findall(body):
+                value = _evaluate(expression.strip(), known) if expression else value
+                if value is not None:
+                    names.setdefault(value, constant)
+                    known[constant] = value
+                    value += 1
     return found
+
+
+def enum_constants(text: str) -> Iterator[str]:
+    """Yield the names of all enum constants in the C++ source `text`."""
+    for _, body, _ in _ENUM.findall(without_comments(text)):
+        yield from (constant for constant, _ in _ENUMERATOR.findall(body))
+
+
+def _evaluate(expression: str, constants: Mapping[str, int]) -> int | None:
+    """Return the value of a literal, of a shift of literals or of an earlier constant, or None."""
+    if not (literal := _INTEGER.fullmatch(expression)):
+        return constants.get(expression)
+    sign, digits, shift = literal.groups()
+    is_octal = digits[0] == "0" and digits.isdecimal()
+    return int(sign + digits, 8 if is_octal else 0) << int(shift or 0)
 
 
 def methods(text: str) -> Iterator[tuple[str, int, str]]:
