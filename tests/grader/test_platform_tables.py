@@ -127,6 +127,13 @@ def test_moodle_export_sums_assignments_only_if_worksheet_or_staff_require():
         moodle("90.00")
 
 
+@pytest.mark.parametrize("grade", ["EX", "excused"])
+def test_student_who_is_excused_in_a_moodle_worksheet_gets_no_row(grade):
+    sheet = sheet_of([{"mp2": 60}] * 2, {"Grade": [grade, ""]}, "Moodle")
+    assert cells(sheet, "moodle") == {"Bob": "60"}
+    assert "Ann, since they are excused" in " ".join(platform_tables(sheet)[0].remarks)
+
+
 @pytest.mark.parametrize(("form", "full", "points", "cell"), [
     ("canvas", "10.00", 90, "10"), ("canvas", "10,00", 65, "7.22"), ("canvas", "100", 60, "66.67"),
     ("canvas", "1,000.00", 45, "500"), ("canvas", "1.000,00", 45, "500"), ("canvas", "90", 7, "7"),

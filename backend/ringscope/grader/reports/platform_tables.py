@@ -302,6 +302,8 @@ class _Export:
             if "excused" in decided:
                 return "they are excused"
             return f"they have handed in no {' or '.join(map(str.upper, self._columns))}"
+        if self._form == "moodle" and cells == [EXCUSED]:  # Moodle imports only numbers.
+            return "they are excused"
         maximum = self._maxima.get(self._titles[0], inf)
         if self._form == "moodle" and float(cells[0]) > maximum:
             return f"Moodle skips a grade above its maximum of {maximum}; correct it to full marks"
