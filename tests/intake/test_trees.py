@@ -155,3 +155,9 @@ def test_gradescope_students_are_read_from_the_metadata_file(opened: Opened) -> 
     names = "---\nsubmission_7:\n  :submitters:\n  - :name: Ann B\n    :sid: '17'\n  :score: 0\n"
     tree = opened(zipped({"x/submission_metadata.yml": names, "x/submission_7/a.log": ""}))
     assert tree.students == {"x/submission_7": Student("Ann B", "17", "Gradescope")}
+
+
+def test_gradescope_name_may_have_an_escape_of_eight_digits(opened: Opened) -> None:
+    names = '---\nsubmission_7:\n  :submitters:\n  - :name: "\\U00020BB7 Zo\\u00eb"\n'
+    tree = opened(zipped({"x/submission_metadata.yml": names, "x/submission_7/a.log": ""}))
+    assert tree.students["x/submission_7"].name == "\U00020bb7 Zoë"

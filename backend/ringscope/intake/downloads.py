@@ -271,8 +271,11 @@ def _field(name: str, lines: str) -> str:
     if text.startswith("'"):
         return text[1:].removesuffix("'").replace("''", "'")
     if text.startswith('"'):
-        escape = r"\\(?:x([0-9A-F]{2})|u([0-9A-CE-F][0-9A-F]{3})|U(000[1-9A-F][0-9A-F]{4})|(.))"
-        return re.sub(escape, _unescaped, text[1:].removesuffix('"'), flags=re.IGNORECASE)
+        escape = (
+            r"\\(?:x(?i:([0-9A-F]{2}))|u(?i:([0-9A-CE-F][0-9A-F]{3}))"
+            r"|U(?i:(000[1-9A-F][0-9A-F]{4}))|(.))"
+        )
+        return re.sub(escape, _unescaped, text[1:].removesuffix('"'))
     return text
 
 
