@@ -234,3 +234,9 @@ def test_long_lines_are_shortened() -> None:
     assert escape_undecoded("x" * 5000) == "x" * 1000 + "…"
     assert escape_undecoded("na\u00efve \udcff") == "na\u00efve \\xff"
     assert log_grade.TIME_LIMIT <= 60
+
+
+def test_histogram_has_no_empty_ranges_if_full_marks_are_few_points() -> None:
+    summary = log_grade.ClassSummary("mp2", "official", 3, [3, 0], [])
+    ranges = [(bucket.low, bucket.high, bucket.sets) for bucket in summary.bins]
+    assert ranges == [(0, 0, 1), (1, 1, 0), (2, 2, 0), (3, 3, 1)]
