@@ -13,12 +13,14 @@ from ringscope.hunting import (
     ExhaustiveSchedules,
     Finding,
     RandomSchedules,
+    Violation,
     hunt,
     quiet_scenario,
     search,
 )
 from ringscope.hunting.guarantees import first_violation
-from ringscope.hunting.shrink import ShrinkState
+from ringscope.hunting.profiles.store import StoreProfile
+from ringscope.hunting.shrink import ShrinkState, _drop_bystanders
 from ringscope.scenario import ScenarioError, parse_scenario
 from ringscope.scenario.run_id import run_id
 
@@ -202,3 +204,15 @@ def test_ctrl_c_during_shrinking_keeps_the_smallest_run_so_far(
     assert (len(finding.actions) > 10) == (steps == 0)
     scenario = parse_scenario(finding.conf, "found")
     assert first_violation(scenario, scenario.seed, ["durability"]) == finding.broken
+
+
+@pytest.mark.parametrize(("shrinks_group", "peers"), [(True, 2), (False, 3)])
+def test_shrinking_drops_a_bystander_only_if_the_group_may_shrink(
+    shrinks_group: bool, peers: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(StoreProfile, "shrinks_group", shrinks_group)
+    scenario = parse_scenario("MAX_NNB: 3\nTICKS: 50\nAT 20 CUT FROM 1 TO 2,3 UNTIL 25\n", "cut")
+    violation = Violation("consistency", 30, "Every schedule shows this.")
+    state = ShrinkState(scenario, 1, violation, lambda *_: violation)
+    _drop_bystanders(state)
+    assert state.scenario.peers == peers

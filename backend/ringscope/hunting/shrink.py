@@ -516,7 +516,7 @@ def _drop_bystanders(state: ShrinkState) -> None:
 
     The peer with the highest number takes over the number of the removed peer.
     """
-    if _rests_on_size(state):
+    if not profile_of(state.scenario).shrinks_group or _rests_on_size(state):
         return
     for peer in range(state.scenario.peers, 0, -1):
         last = state.scenario.peers
