@@ -203,7 +203,13 @@ def _complete() -> ConditionTest:
     return test
 
 
+def _check_peer(peer: str) -> None:
+    if int(peer) == 0:
+        raise LessonError("there is no peer 0; the first peer has the number 1")
+
+
 def _peer_state(peer: str, wanted: str) -> ConditionTest:
+    _check_peer(peer)
     index = int(peer) - 1
 
     def test(state: ConditionState) -> bool:
@@ -219,6 +225,8 @@ def _peer_state(peer: str, wanted: str) -> ConditionTest:
 
 
 def _observed(peer: str, verb: str, by: str) -> ConditionTest:
+    _check_peer(peer)
+
     def test(state: ConditionState) -> bool:
         observers = state.observers(int(peer), suspecting=verb == "suspected")
         others = [member for member in state.members() if member != int(peer)]
