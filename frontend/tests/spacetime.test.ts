@@ -261,11 +261,21 @@ describe("the filter", () => {
 
 describe("peers", () => {
   it("are down from a crash until their restart", () => {
-    const marks = [mark(10), mark(12, { lane: "detection" }), mark(50, { lane: "peer" }), mark(70, { peer: 4 })];
+    const marks = [
+      mark(10),
+      mark(12, { lane: "detection" }),
+      mark(50, { lane: "peer", kind: "restarted" }),
+      mark(70, { peer: 4 }),
+    ];
     expect(downIntervals(marks)).toEqual([
       { peer: 3, how: "down", from: 10, to: 50 },
       { peer: 4, how: "down", from: 70, to: null },
     ]);
+  });
+
+  it("stay down when they are forgotten", () => {
+    const marks = [mark(50), mark(80, { lane: "peer", kind: "forgotten" })];
+    expect(downIntervals(marks)).toEqual([{ peer: 3, how: "down", from: 50, to: null }]);
   });
 
   it("are paused or slow according to the timeline", () => {

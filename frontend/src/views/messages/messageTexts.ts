@@ -15,18 +15,20 @@ export interface PeerInterval {
   readonly to: number | null;
 }
 
+const STARTS: readonly Mark["kind"][] = ["restarted", "restarted-with-disk", "joined"];
+
 /**
  * Return the periods in which peers were down.
  *
- * A period lasts from a crash or departure until the peer's next mark in the "peer" lane, which is usually its restart.
+ * A period lasts from a crash or departure until the peer starts again.
  */
 export function downIntervals(marks: readonly Mark[]): PeerInterval[] {
   const down = new Map<number, number>();
   const intervals: PeerInterval[] = [];
-  for (const { lane, peer, tick } of marks) {
+  for (const { lane, kind, peer, tick } of marks) {
     if (peer === null) continue;
     if (lane === "failure") down.set(peer, tick);
-    else if (lane === "peer" && down.has(peer)) {
+    else if (STARTS.includes(kind) && down.has(peer)) {
       intervals.push({ peer, how: "down", from: down.get(peer)!, to: tick });
       down.delete(peer);
     }
