@@ -98,6 +98,13 @@ describe("announcements", () => {
     expect(announce([mark(0), ...many])).toBe("Up to tick 4: 1 crash, 4 detections.");
   });
 
+  it("count unserved operations and violations", () => {
+    const unserved = [1, 2, 3].map((tick) => mark(tick, { lane: "unserved" }));
+    expect(announce([...unserved, mark(4, { lane: "property" })])).toBe(
+      "Up to tick 4: 3 unserved operations, 1 violation.",
+    );
+  });
+
   it("are empty without new marks", () => {
     expect(announce([])).toBe("");
     expect(announce([mark(1, { lane: "peer" })])).toBe("");

@@ -209,7 +209,9 @@ export function announce(marks: readonly Mark[]): string {
     ...count("said", "sentence of a peer", "sentences of peers"),
     ...count("detection", "detection"),
     ...count("operation", "operation"),
+    ...count("unserved", "unserved operation"),
     ...count("network", "network change"),
+    ...count("property", "violation"),
   ];
   return `Up to tick ${relevant.at(-1)!.tick}: ${parts.join(", ")}.`;
 }
