@@ -10,7 +10,7 @@
   import { type Copy, followKey } from "../run/followedKey";
   import { ageOf, isUp, type PeerAppearance, peerAppearances, describePace, sideAppearances } from "../run/peers";
   import type { Run } from "../run/run.svelte";
-  import { roleOf } from "../run/messages";
+  import { IN_FLIGHT, roleOf } from "../run/messages";
   import { meaningOf, requestOf } from "../run/operations";
   import {
     type FaultView,
@@ -51,8 +51,6 @@
   const NEW_TICKS = 15;
   /** If the selected peer sends more messages than this in one tick, they get no labels. */
   const MAX_LABELLED = 2;
-  /** The value in `fates` of a message that arrives in the next tick. */
-  const FATE_ARRIVES = 0;
 
   const shown = $derived(run.shown!);
   const named = (kind: Highlight["kind"]) => highlightsOf(step, kind);
@@ -303,7 +301,7 @@
     const { kinds, sources, targets, fates, every, membership } = shown.messages;
     const plays = (i: number) =>
       (!highlighted.size || highlighted.has(sources[i]!) || highlighted.has(targets[i]!)) &&
-      !(fates[i] !== FATE_ARRIVES && onLinks.some(({ does }) => does === "cuts"));
+      !(fates[i] !== IN_FLIGHT && onLinks.some(({ does }) => does === "cuts"));
     const gossip = kinds.flatMap((kind, i) =>
       (run.node || roleOf(kind) === "gossip") && isOnThisSide(sources[i]!) && plays(i) ? [i] : [],
     );
@@ -326,7 +324,7 @@
     const { kinds, sources, targets, fates } = shown.messages;
     const getsLabel = (kind: string) => (run.node ? run.node.messages.includes(kind) : /^(join-|goodbye)/.test(kind));
     const sent = kinds.flatMap((text, i) =>
-      sources[i] === chosen && fates[i] === FATE_ARRIVES && getsLabel(text)
+      sources[i] === chosen && fates[i] === IN_FLIGHT && getsLabel(text)
         ? { source: chosen!, target: targets[i]!, text }
         : [],
     );
